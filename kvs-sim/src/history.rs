@@ -5,6 +5,7 @@
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
+use core::ops::Range;
 
 use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
@@ -151,6 +152,27 @@ impl RecentHistory {
     /// Returns the complete history, or `None` if its beginning is missing.
     pub fn whole(&self) -> Option<&History> {
         (self.0.operations_before == 0 && self.0.events_before == 0).then_some(&self.0)
+    }
+
+    /// Returns a history of only those stored operations that were called within this range of calls and returns.
+    pub fn excerpt(&self, events: Range<usize>) -> History {
+        let [start, end] = [events.start, events.end].map(|event| event.saturating_sub(self.0.events_before));
+        let mut excerpt = History::default();
+        let mut first = None;
+        for event in self.0.events.iter().take(end).skip(start) {
+            match *event {
+                HistoryEvent::Called(number) => {
+                    let first = *first.get_or_insert(number);
+                    excerpt.events.push(HistoryEvent::Called(number - first));
+                    excerpt.operations.extend(self.operation(number).cloned());
+                }
+                HistoryEvent::Returned(number) => {
+                    let index = first.and_then(|first| number.checked_sub(first));
+                    excerpt.events.extend(index.map(HistoryEvent::Returned));
+                }
+            }
+        }
+        excerpt
     }
 
     /// Iterates over the stored operations with their numbers, in the order of their calls.

@@ -12,6 +12,7 @@ use kvs_web::model::route::PageRoute;
 use kvs_web::model::scene_draft::SceneDraft;
 
 use crate::library;
+use crate::long_links::run_with_inputs;
 use crate::players::{player_after, seconds};
 
 const STORM: &str = "replicated?replicas=200&anti-entropy-interval=1ms";
@@ -190,7 +191,7 @@ fn a_short_link_that_unpacks_to_a_long_text_is_refused() {
     assert_is_refused(&scene("get x\n", 2_000), "at most 1000 lines");
     assert_is_refused(&scene("#", 60_000), "50000 bytes");
     assert_is_refused(&scene("button get x\n", 21), "at most 20 `button` lines");
-    assert_is_refused(&link_to(&"heal\n".repeat(5_001)), "too long");
+    assert_is_refused(&share::encode(&run_with_inputs(50_001), Time::ZERO), "too long");
 }
 
 #[test]

@@ -4,9 +4,11 @@
 
 mod anomalies;
 mod arrows;
+mod changed_links;
 mod clerks;
 mod code;
 mod compare;
+mod coverage;
 mod damaged_input;
 #[path = "../../tests/support/drawing.rs"]
 #[expect(dead_code, reason = "no figures are tested here")]
@@ -17,6 +19,7 @@ mod faults;
 mod free_play;
 mod heavy_links;
 mod links;
+mod long_links;
 mod long_runs;
 mod names;
 mod openings;
@@ -28,6 +31,7 @@ mod players;
 mod scene_draft;
 mod scene_preview;
 mod scenes;
+mod stored;
 #[path = "../../tests/support/schedule.rs"]
 mod support;
 mod verdicts;

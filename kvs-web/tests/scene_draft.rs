@@ -1,7 +1,8 @@
 //! The page turns a run that was played by hand into the draft of a scene: a schedule with captions and expectations,
 //! which an author can edit and embed in a book.
 
-mod author;
+pub(crate) mod author;
+mod edits;
 
 use std::fmt::Write;
 

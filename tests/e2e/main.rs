@@ -30,6 +30,7 @@ mod shards;
 mod share;
 mod smoke;
 mod stage;
+mod stored;
 mod tasks;
 mod verdicts;
 mod versioned;

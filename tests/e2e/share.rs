@@ -2,7 +2,8 @@
 
 use serde_json::Value;
 
-use crate::harness::run::{ALICE_GETS, now_us, open_run, share_link};
+use crate::harness::run::{ALICE_GETS, now_us, open_run, seek_ms, share_link};
+use crate::harness::scene::write_schedule;
 use crate::harness::text::{assert_contains, assert_starts_with};
 use crate::harness::{Page, WIDE, browse};
 
@@ -126,4 +127,71 @@ fn edited_caption_is_kept_when_the_run_gets_another_step() {
     };
     assert_eq!(edited, "The wall falls.");
     assert_starts_with(generated, "Alice sends a read of cart");
+}
+
+#[test]
+fn edited_caption_survives_a_reload() {
+    let page = browse(WIDE);
+    page.visit("replicated");
+    page.click("[data-testid=heal]");
+    page.wait_for_fragment("run=");
+    page.click("[data-testid=open-embed]");
+    page.script("document.querySelector('[data-testid=step-caption]').select()");
+    page.type_in("The wall falls.");
+
+    page.reload();
+    page.click("[data-testid=open-embed]");
+
+    page.wait_until(
+        "the caption is back",
+        "return document.querySelector('[data-testid=step-caption]')?.value === 'The wall falls.'",
+    );
+}
+
+#[test]
+fn scene_that_the_preview_refuses_is_not_copied() {
+    let page = browse(WIDE);
+    page.visit("local");
+    write_schedule(&page, TWO_PUTS);
+    let clipboard = "{ value: { writeText: async (text) => { window.copied = text; } } }";
+    page.script(&format!("Object.defineProperty(navigator, 'clipboard', {clipboard})"));
+
+    // The click comes before the preview has seen the mistake.
+    let type_and_copy = "const field = document.querySelector('[data-testid=schedule-input]');
+        field.value = 'zoo local\\nsay \"Hi.\"\\nget x expect 1';
+        field.dispatchEvent(new InputEvent('input', { bubbles: true }));
+        const copy = () => document.querySelector('[data-testid=copy-block]').click();
+        return new Promise(requestAnimationFrame).then(copy)";
+    page.script(type_and_copy);
+
+    page.wait_for("[data-testid=scene-mistake]");
+    assert_eq!(page.script("return window.copied"), Value::Null);
+    assert_eq!(page.count(".preview [data-testid^=copy]:disabled"), 3);
+}
+
+#[test]
+fn run_that_is_too_long_for_a_link_is_offered_as_a_file() {
+    let page = browse(WIDE);
+    page.visit("local?at=86399s");
+    let address = page.address();
+
+    seek_ms(&page, 86_500_000);
+
+    page.wait_for_text("[data-testid=notice]", "A reload would lose the end of this run");
+    assert_eq!(page.address(), address);
+    page.click("[data-testid=open-share]");
+    page.wait_for_text("[data-testid=no-link]", "too long for a link");
+    let schedule = download(&page, "save-run", "return blob.text()");
+    assert_contains(schedule.as_str().unwrap(), "at 86500s");
+}
+
+#[test]
+fn link_to_a_changed_run_says_so_and_stays_in_the_address() {
+    let page = browse(WIDE);
+
+    page.visit("raft?at=2s&fingerprint=1");
+
+    page.wait_for_text("[data-testid=notice]", "This run has changed");
+    page.reload();
+    page.wait_for_text("[data-testid=notice]", "This run has changed");
 }

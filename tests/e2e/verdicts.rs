@@ -74,6 +74,15 @@ fn verdict_says_that_a_crash_has_voided_the_guarantee() {
 }
 
 #[test]
+fn table_of_data_says_how_many_keys_it_has_compared() {
+    let page = browse(WIDE);
+
+    open_run(&page, "zoo replicated\nfill 70\nsettle");
+
+    page.wait_for_text("[data-testid=holdings] caption", "they agree on the first 60 keys.");
+}
+
+#[test]
 fn search_checks_an_unclaimed_guarantee_only_on_request() {
     let page = browse(WIDE);
     open_run(&page, ALLOWED_STALE_READ);

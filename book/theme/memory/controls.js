@@ -1,8 +1,9 @@
 // The buttons that export, import and delete the reader's saved progress. Each action returns a status message.
 import { createElement } from "../../../kvs-web/dom.js";
-import { addAll, clear, entries, isEntry, notifyWatchers } from "./storage.js";
+import { addAll, clear, entries, hasUnreadableMarks, isEntry, notifyWatchers } from "./storage.js";
 
-const FORMAT = "kvs-zoo progress 1";
+const VERSION = 1;
+const FORMAT = `kvs-zoo progress ${VERSION}`;
 const FILE_NAME = "kvs-zoo-progress.json";
 /** A larger file is rejected unread, because it wouldn't fit into any browser's local storage. */
 const FILE_BYTES_MAX = 30_000_000;
@@ -14,6 +15,10 @@ const STORAGE_ERRORS = {
 /** Returns the buttons, and the line that says what they have done. */
 export function controls() {
   const status = createElement("p", { role: "status" });
+  if (hasUnreadableMarks()) {
+    status.textContent =
+      "Some of your progress is damaged, or comes from a later version of the book. It stays as it is.";
+  }
   const withStatus = (action) => async () => {
     try {
       status.textContent = await action();
@@ -44,17 +49,22 @@ function exportFile() {
 }
 
 async function importFile(file) {
-  const imported = file.size <= FILE_BYTES_MAX ? parse(await file.text()) : null;
-  if (!imported) return "That file is damaged, or wasn't exported by this book. Nothing has changed.";
+  if (file.size > FILE_BYTES_MAX) return "That file is too large for a browser's storage. Nothing has changed.";
+  const { format, entries: imported } = parse(await file.text()) ?? {};
+  if (Number(/^kvs-zoo progress (\d+)$/.exec(format)?.[1]) > VERSION) {
+    return "That file comes from a later version of the book. Nothing has changed.";
+  }
+  if (format !== FORMAT || !Array.isArray(imported) || !imported.every(isEntry)) {
+    return "That file is damaged, or wasn't exported by this book. Nothing has changed.";
+  }
   addAll(imported);
   return "File imported. Everything you had already solved or typed in this browser is still there.";
 }
 
-/** Returns the entries of an exported file, or null for any other text. */
+/** Returns the value of a JSON text, or null for any other text. */
 function parse(text) {
   try {
-    const file = JSON.parse(text);
-    return file.format === FORMAT && file.entries.every(isEntry) ? file.entries : null;
+    return JSON.parse(text);
   } catch {
     return null;
   }

@@ -2,10 +2,8 @@
 // reading, and the counts of solved scenes.
 import pages from "book-pages";
 import { createElement } from "../../../kvs-web/dom.js";
-import { isSolved, load } from "./storage.js";
+import { BOOK, isSolved, load } from "./storage.js";
 
-/** The address of the book. All bundles are in the folder above it. */
-const BOOK = new URL("book/", import.meta.url);
 /** A page that is opened with this fragment goes to the saved place. */
 export const CONTINUE_FRAGMENT = "#go-on";
 

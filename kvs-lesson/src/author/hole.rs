@@ -14,7 +14,7 @@ use super::lines::{keyword_lines, line_number};
 use super::listing::mistake_in_draft;
 use super::{Mistake, Review};
 use crate::workbench::lattice::{Help, LatticeView};
-use crate::workbench::{Draft, Exercise, SourceFile, SourceKind, TaskError, Workbench, WorkerTask, scene_slug};
+use crate::workbench::{Draft, Exercise, SourceFile, SourceKind, TaskError, Workbench, WorkerTask, scene_name};
 
 /// The width and height in pixels for a test drawing of a lattice, which is never displayed.
 const FIGURE_SIZE: (u32, u32) = (640, 380);
@@ -44,9 +44,9 @@ impl Review {
         let Some(source) = SourceFile::from_scene(&self.scene) else {
             return Ok(());
         };
-        if scene_slug(&self.scene).is_empty() {
+        if scene_name(&self.scene).is_empty() {
             let message =
-                "a reader's code is saved under the scene's `title`, so it needs one with a Latin letter or a digit";
+                "a reader's code is saved under the scene's `title`, so it needs one with a letter or a digit";
             return Err(self.mistake_at("hole", message));
         }
 

@@ -9,7 +9,7 @@ use kvs_sim::schedule::{ChapterRole, Schedule, ShownCode};
 use serde::{Deserialize, Serialize};
 
 use super::Answer;
-use super::link::slug;
+use super::link::name_for_title;
 use crate::scene::Scene;
 
 /// The protocol rules that a reader writes over the course of a chapter, one per scene. It is empty for a scene whose
@@ -52,7 +52,7 @@ impl Chapter {
             if schedule.header == scene.header {
                 own_number = Some(number);
             }
-            let name = slug(schedule.header.title.as_deref()?);
+            let name = name_for_title(schedule.header.title.as_deref()?);
             rules.push(Rule {
                 number,
                 topic,

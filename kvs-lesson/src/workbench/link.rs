@@ -2,14 +2,15 @@
 //!
 //! The link leads to the web page that contains the scene, so it only needs to carry what the reader changed. Its
 //! fragment ends with `answer=SCENE.DATA`, where `SCENE` is the scene's name and `DATA` an encoded [`AnswerLink`].
-//! `kvs-web/embed/kvs-zoo.js` reads the name, too, to scroll to the scene.
+//! `kvs-web/embed/element.js` reads the beginning of the name, too, to scroll to the scene.
 
 use kvs_sim::moves::Move;
 use serde::{Deserialize, Serialize};
+use xxhash_rust::xxh64::xxh64;
 
 use super::Answer;
 use crate::scene::Scene;
-use crate::share::{SCHEDULE_PREFIX, decode_data, encode_data};
+use crate::share::{SCHEDULE_PREFIX, TRAILING_PUNCTUATION, Unreadable, decode_data, encode_data};
 
 const ANSWER_KEY: &str = "answer=";
 /// The maximum number of moves in a link. Puzzles have the same limit.
@@ -36,9 +37,7 @@ impl AnswerLink {
             link.push_str(schedule);
             link.push('&');
         }
-        link.push_str(&data_prefix(scene));
-        link.push_str(&encode_data(self));
-        link
+        format!("{link}{ANSWER_KEY}{}.{}", scene_name(scene), encode_data(self))
     }
 
     /// Decodes the answer for `scene` from a URL. Returns `Ok(None)` if the URL has no answer for this scene.
@@ -46,14 +45,23 @@ impl AnswerLink {
         let Some((_, fragment)) = address.split_once('#') else {
             return Ok(None);
         };
-        let Some((_, data)) = fragment.split_once(&data_prefix(scene)) else {
+        let Some((_, answer)) = fragment.split_once(ANSWER_KEY) else {
             return Ok(None);
         };
-        let link: Self = decode_data(data).ok_or(InvalidAnswerLink)?;
+        // Programs that detect URLs in a text often include the punctuation that follows them.
+        let answer = answer.trim_end_matches(TRAILING_PUNCTUATION);
+        let (linked_name, data) = answer.rsplit_once('.').unwrap_or((answer, ""));
+
+        // Links of version 1 have only the slug.
+        let name = scene_name(scene);
+        if linked_name != name && linked_name != slug_of_name(&name) {
+            return Ok(None);
+        }
+        let link: Self = decode_data(data)?;
 
         let lines = link.answer.code.lines().count() + link.answer.patch.lines().count();
         if lines > LINES_MAX || link.attack.len() > MOVES_MAX {
-            return Err(InvalidAnswerLink);
+            return Err(Unreadable::TooLong.into());
         }
         Ok(Some(link))
     }
@@ -61,21 +69,30 @@ impl AnswerLink {
 
 /// The answer in a link can't be decoded, or exceeds the size limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("The code in this link is damaged or too long.")]
-pub struct InvalidAnswerLink;
+#[error("The code in this link {0}.")]
+pub struct InvalidAnswerLink(#[from] pub Unreadable);
 
-/// Returns the `answer=SCENE.` part of a fragment.
-fn data_prefix(scene: &Scene) -> String {
-    format!("{ANSWER_KEY}{}.", scene_slug(scene))
+/// Returns the name of a scene in links and in the browser's storage. It is empty if the scene has no title.
+pub fn scene_name(scene: &Scene) -> String {
+    name_for_title(scene.header.title.as_deref().unwrap_or_default())
 }
 
-/// Returns the name of a scene in links and in the browser's storage: the words of its title, with hyphens.
-pub fn scene_slug(scene: &Scene) -> String {
-    slug(scene.header.title.as_deref().unwrap_or_default())
+/// Returns the slug of a title. If that leaves out more than punctuation, a dot and a hash of the title follow.
+pub(super) fn name_for_title(title: &str) -> String {
+    let is_plain = |character: char| character.is_ascii_alphanumeric() || " .,:;!?'-".contains(character);
+    if title.chars().all(is_plain) {
+        return slug(title);
+    }
+    format!("{}.{:x}", slug(title), xxh64(title.as_bytes(), 0))
+}
+
+/// Returns the name of a scene without its hash.
+pub fn slug_of_name(name: &str) -> &str {
+    name.split_once('.').map_or(name, |(slug, _)| slug)
 }
 
 /// Turns a title such as `Two votes!` into `two-votes`.
-pub(super) fn slug(title: &str) -> String {
+fn slug(title: &str) -> String {
     let words = title.split(|character: char| !character.is_ascii_alphanumeric());
     words
         .filter(|word| !word.is_empty())

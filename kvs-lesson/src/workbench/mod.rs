@@ -81,7 +81,7 @@ pub use self::chapter::{Chapter, Rule, schedules_of};
 pub use self::error::{ExerciseError, TaskError};
 pub use self::exercise::{Answer, Draft, Exercise};
 pub use self::file::LabTest;
-pub use self::link::{AnswerLink, InvalidAnswerLink, scene_slug};
+pub use self::link::{AnswerLink, InvalidAnswerLink, scene_name, slug_of_name};
 pub use self::picture::{DebuggedRun, Picture};
 pub use self::replay::{TracedRun, TracedStep};
 pub(crate) use self::source::{SourceFile, SourceKind};

@@ -17,7 +17,7 @@ pub use self::lab_progress::LabProgress;
 pub use self::saved_files::{BrowserStorage, FileOrigin, OpenFile, SavedFile, SavedFiles};
 use crate::lab::Lab;
 use crate::library::Library;
-use crate::share::encode_data;
+use crate::share::{Unreadable, encode_data};
 use crate::workbench::Workbench;
 
 /// The editor's limit on the length of a file, in UTF-16 code units, which is how JavaScript counts.
@@ -78,8 +78,11 @@ pub enum OpenFileError {
     #[error("This browser doesn't have that file. To share one, use “Copy a link”.")]
     NotFound,
     /// The data in a link can't be decoded.
-    #[error("The file in this link is damaged or too long.")]
-    DamagedLink,
+    #[error("The file in this link {0}.")]
+    Link(Unreadable),
+    /// A file in the browser's storage can't be decoded.
+    #[error("One of your saved files {0}. It can't be opened here, and stays as it is.")]
+    Saved(Unreadable),
     /// The address doesn't match any template.
     #[error("The Workshop has no such template.")]
     UnknownTemplate,

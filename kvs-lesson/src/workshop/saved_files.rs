@@ -82,22 +82,30 @@ impl SavedFiles {
 
     /// Returns all files, starting with the most recently edited one.
     pub fn files(&self) -> Vec<SavedFile> {
-        let keys = self.storage.keys();
-        let ids = keys.iter().filter_map(|key| key.strip_prefix(KEY_PREFIX)?.parse().ok());
-        let mut files: Vec<SavedFile> = ids
-            .chain(self.unsaved.keys().copied())
-            .filter_map(|id| self.get(id))
-            .collect();
+        let ids = self.stored_ids().into_iter().chain(self.unsaved.keys().copied());
+        let mut files: Vec<SavedFile> = ids.filter_map(|id| self.get(id).ok()).collect();
         files.sort_by_key(|saved| Reverse(saved.edited_ms));
         files
     }
 
-    fn get(&self, id: u64) -> Option<SavedFile> {
+    /// Says why a stored file is missing from [`files`](Self::files), if one is.
+    pub fn problem(&self) -> Option<OpenFileError> {
+        self.stored_ids().into_iter().find_map(|id| self.get(id).err())
+    }
+
+    fn stored_ids(&self) -> Vec<u64> {
+        let keys = self.storage.keys();
+        let ids = keys.iter().filter_map(|key| key.strip_prefix(KEY_PREFIX)?.parse().ok());
+        ids.collect()
+    }
+
+    fn get(&self, id: u64) -> Result<SavedFile, OpenFileError> {
         if let Some(file) = self.unsaved.get(&id) {
-            return Some(file.clone());
+            return Ok(file.clone());
         }
-        let (edited_ms, file) = decode_data(&self.storage.get(&storage_key(id))?)?;
-        Some(SavedFile { id, edited_ms, file })
+        let text = self.storage.get(&storage_key(id)).ok_or(OpenFileError::NotFound)?;
+        let (edited_ms, file) = decode_data(&text).map_err(OpenFileError::Saved)?;
+        Ok(SavedFile { id, edited_ms, file })
     }
 
     /// Opens the most recently edited file, or the first template if there are no files.
@@ -122,18 +130,14 @@ impl SavedFiles {
         }
         match address.split_once('/') {
             Some(("file", id)) => {
-                let saved = id
-                    .parse()
-                    .ok()
-                    .and_then(|id| self.get(id))
-                    .ok_or(OpenFileError::NotFound)?;
+                let saved = self.get(id.parse().map_err(|_| OpenFileError::NotFound)?)?;
                 Ok(OpenFile {
                     file: saved.file,
                     origin: FileOrigin::Saved(saved.id),
                 })
             }
             Some(("link", data)) => {
-                let WorkshopFile { name, text, lab } = decode_data(data).ok_or(OpenFileError::DamagedLink)?;
+                let WorkshopFile { name, text, lab } = decode_data(data).map_err(OpenFileError::Link)?;
                 // A link can contain anything, so validate its name and text like those of any imported file.
                 let file = WorkshopFile {
                     lab,
@@ -212,13 +216,13 @@ impl SavedFiles {
         let FileOrigin::Saved(id) = open.origin else {
             return None;
         };
-        (self.get(id)?.file == open.file).then_some(id)
+        (self.get(id).ok()?.file == open.file).then_some(id)
     }
 
     /// Returns the first unused ID, counting up from the current time.
     fn new_id(&self, now_ms: u64) -> u64 {
         (now_ms..u64::MAX)
-            .find(|id| self.get(*id).is_none())
+            .find(|id| self.get(*id) == Err(OpenFileError::NotFound))
             .unwrap_or_default()
     }
 }

@@ -292,8 +292,7 @@ impl Player {
             return (Some(choice.describe(recording)), weight);
         }
 
-        let run = self.checked_run();
-        let Some(consequence) = run.and_then(|run| Consequence::of_moment(&run, self.sim())) else {
+        let Some(consequence) = self.look_for_consequence(|run| Consequence::of_moment(run, self.sim())) else {
             return (describe_blind_spot(recording, self.world()), InsightWeight::Minor);
         };
         let weight = match consequence {

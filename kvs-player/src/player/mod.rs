@@ -14,6 +14,7 @@ mod anomalies;
 mod by_hand;
 mod changes;
 mod editing;
+mod fingerprint;
 mod follow;
 mod keyframes;
 mod playback;
@@ -36,6 +37,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names, Node, OptionError};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::CheckedRun;
+use kvs_sim::consequence::Consequence;
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, Operation, RecentHistory, Recording, Refusal, Sim, TraceEntry};
 
@@ -44,6 +46,7 @@ pub use self::anomalies::{Criterion, ViolationStop, violations};
 pub use self::by_hand::{InsightWeight, Position};
 pub use self::changes::Changes;
 use self::editing::{RecordingTail, ReplacedRun, UndoStacks};
+pub use self::fingerprint::Fingerprint;
 use self::follow::{Arrival, Follower};
 pub use self::follow::{Ending, FlightPhase, Followed, Following, Lesson, ShownFlight, VANISHING_MS};
 pub use self::recent_writes::{ClientWrite, RecentWrites, is_open_traffic};
@@ -59,6 +62,8 @@ use crate::command::{Command, Speed};
 
 /// How far a seek may go beyond the latest time simulated so far.
 const SEEK_AHEAD_MAX: Span = Span::from_secs(600);
+/// How many calls and returns explain a moment of a run whose beginning was dropped from memory.
+const RECENT_EVENTS: usize = 1_000;
 /// The default for [`Player::set_work_limit`].
 const DEFAULT_WORK_LIMIT: u64 = 1_000_000;
 
@@ -308,7 +313,17 @@ impl Player {
 
     /// The number of events and inputs that are still due at the current simulated time.
     pub fn steps_to_end_of_instant(&self) -> u32 {
-        self.timeline.steps_to_end_of_instant()
+        self.timeline.end_of_instant().steps
+    }
+
+    /// The fingerprint that the run has at the end of the current instant. `None` if that end is too far away.
+    pub fn fingerprint(&self) -> Option<Fingerprint> {
+        self.timeline.end_of_instant().fingerprint
+    }
+
+    /// The first instant that a seek in this run has reached, with the run's fingerprint at its end.
+    pub fn first_arrival(&self) -> Option<(Time, Fingerprint)> {
+        self.timeline.first_arrival()
     }
 
     /// Whether there is an event or input before the current moment.
@@ -382,6 +397,32 @@ impl Player {
             self.timeline.history_events(),
             self.past_inputs(),
         ))
+    }
+
+    /// Looks for a consequence in the run so far, or in its latest operations if the older ones were dropped.
+    fn look_for_consequence(&self, find: impl FnOnce(&CheckedRun<'_>) -> Option<Consequence>) -> Option<Consequence> {
+        if let Some(run) = self.checked_run() {
+            return find(&run);
+        }
+
+        let end = self.timeline.history_events();
+        let recent = self.history().excerpt(end.saturating_sub(RECENT_EVENTS)..end);
+        let events = recent.events().len();
+        let consequence = find(&CheckedRun::new(
+            self.config(),
+            self.world(),
+            &recent,
+            events,
+            self.past_inputs(),
+        ))?;
+
+        // A dropped write may explain what looks wrong here. The live check has seen all writes, so it must agree.
+        let needs_anomaly = matches!(
+            consequence,
+            Consequence::LostWrite { .. } | Consequence::StaleRead { .. } | Consequence::NonMonotonicRead { .. }
+        );
+        let has_anomaly = self.latest_anomaly().map(|anomaly| anomaly.at) >= Some(recent.operations().first()?.called);
+        (has_anomaly || !needs_anomaly).then_some(consequence)
     }
 
     /// Returns a node's state before the last event or input.

@@ -11,6 +11,7 @@ use kvs_sim::check::LiveCheck;
 use kvs_sim::world::{Moment, Observer};
 use kvs_sim::{Input, Recording, Refusal, Replay, WorkMeter};
 
+use super::fingerprint::Fingerprint;
 use super::stats::RequestCounts;
 use super::window::TraceWindow;
 
@@ -37,6 +38,7 @@ pub(super) struct Totals {
     /// The number of operations that clients have called.
     pub(super) operations: usize,
     pub(super) requests: RequestCounts,
+    pub(super) fingerprint: Fingerprint,
     last_input: Time,
 }
 
@@ -48,6 +50,7 @@ impl ReplayState {
             entries: 0,
             operations: 0,
             requests: RequestCounts::default(),
+            fingerprint: Fingerprint::default(),
             last_input: Time::ZERO,
         };
         let replay = Replay::new(
@@ -167,6 +170,7 @@ impl Observer for ReplayObserver<'_> {
             self.totals.operations += 1;
         }
         self.totals.requests.on_event(now, event);
+        self.totals.fingerprint.on_event(now, event);
         self.totals.check.on_event(now, event);
         if let Some(window) = &mut self.window {
             window.on_event(now, event);

@@ -12,6 +12,7 @@ use kvs_sim::check::Anomaly;
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, RecentHistory, Recording, Refusal, Replay, Sim, TraceEntry, TraceEvent};
 
+use super::fingerprint::Fingerprint;
 use super::keyframes::Keyframes;
 use super::replay_state::ReplayState;
 use super::server_states::{RecordedState, StateRecorder};
@@ -21,7 +22,7 @@ use super::window::TraceWindow;
 /// When a seek leaves the part of the trace that is in memory, the trace is recorded again, starting at least this many
 /// steps before the target. That gives figures some history to show.
 const WINDOW_LEAD_STEPS: u64 = 3_000;
-/// [`Timeline::steps_to_end_of_instant`] stops counting at this number.
+/// [`Timeline::end_of_instant`] stops counting at this number.
 const STEPS_PER_INSTANT_MAX: u32 = 1_000;
 /// The most work that is done to look at another moment without seeking to it.
 const PEEK_WORK_MAX: u64 = 20_000;
@@ -42,6 +43,16 @@ pub(super) struct Timeline {
     /// The anomaly, such as a stale read, that the last executed step caused, if any. Always `None` right after a jump
     /// to a keyframe.
     last_step_anomaly: Option<Anomaly>,
+    /// The first instant that a seek has reached, with the run's fingerprint at its end.
+    first_arrival: Option<(Time, Fingerprint)>,
+}
+
+/// The moment after all steps that are due at the current simulated time.
+pub(super) struct EndOfInstant {
+    /// How many of those steps are still to come.
+    pub(super) steps: u32,
+    /// The run's fingerprint then. `None` if counting the steps has stopped at a limit.
+    pub(super) fingerprint: Option<Fingerprint>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -80,6 +91,7 @@ impl Timeline {
             horizon: Time::ZERO,
             seek: None,
             last_step_anomaly: None,
+            first_arrival: None,
         }
     }
 
@@ -252,25 +264,35 @@ impl Timeline {
         Some(self.current.replay.next_moment(&self.recording)?.time)
     }
 
-    /// Returns how many more steps are due at the current simulated time.
-    pub(super) fn steps_to_end_of_instant(&self) -> u32 {
+    /// Looks ahead to the end of the current instant.
+    pub(super) fn end_of_instant(&self) -> EndOfInstant {
         let mut replay = self.current.replay.clone();
         let mut work = self.current.work.clone();
-        for steps in 0..STEPS_PER_INSTANT_MAX {
-            let is_due = replay
-                .next_moment(&self.recording)
-                .is_some_and(|next| next.time <= self.now());
+        let mut fingerprint = self.current.totals.fingerprint;
+        let mut steps = 0;
+        while replay
+            .next_moment(&self.recording)
+            .is_some_and(|next| next.time <= self.now())
+        {
             let input = replay.next_input(&self.recording).map(|(_, input)| input);
             work.add_step(input, replay.sim().world());
-            if !is_due || work.spent() > self.work() + PEEK_WORK_MAX {
-                return steps;
+            let is_affordable = steps < STEPS_PER_INSTANT_MAX && work.spent() <= self.work() + PEEK_WORK_MAX;
+            if !is_affordable || !replay.step(&self.recording, &mut fingerprint) {
+                return EndOfInstant {
+                    steps,
+                    fingerprint: None,
+                };
             }
-            let has_stepped = replay.step(&self.recording, &mut ());
-            if !has_stepped {
-                return steps;
-            }
+            steps += 1;
         }
-        STEPS_PER_INSTANT_MAX
+        EndOfInstant {
+            steps,
+            fingerprint: Some(fingerprint.with_steps(replay.progress())),
+        }
+    }
+
+    pub(super) fn first_arrival(&self) -> Option<(Time, Fingerprint)> {
+        self.first_arrival
     }
 
     // ---- seeking
@@ -389,6 +411,8 @@ impl Timeline {
             .replay
             .advance_to_moment(end_of_instant, &self.recording, &mut ());
         self.horizon = self.horizon.max(time);
+        let fingerprint = self.current.totals.fingerprint.with_steps(self.progress());
+        self.first_arrival.get_or_insert((time, fingerprint));
         false
     }
 

@@ -49,7 +49,7 @@ impl PageRoute {
     /// Parses an address fragment, without `#`. The input is untrusted.
     pub fn parse(fragment: &str, library: &Library) -> Result<Self, RouteError> {
         // Programs that detect URLs in a text often include the punctuation that follows them.
-        let fragment = fragment.trim_end_matches(['.', ',', ';', ')', '>']);
+        let fragment = fragment.trim_end_matches(share::TRAILING_PUNCTUATION);
         if fragment.is_empty() {
             return Ok(if front::has_puzzle(library.catalog()) {
                 Self::Front

@@ -7,7 +7,7 @@ use std::rc::Rc;
 
 use kvs_lesson::scene::Scene;
 use kvs_lesson::share::{self, Presentation, ShareError};
-use kvs_player::Speed;
+use kvs_player::{Fingerprint, Speed};
 use kvs_process::store::{Catalog, Figure};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -31,6 +31,8 @@ pub struct Start {
     /// How many steps to go back after executing everything that happens at the instant `at`. This lets a run open
     /// between two events of the same instant.
     pub steps_back: u32,
+    /// The fingerprints that the run and the second run had at the instant `at` when their link was made.
+    pub fingerprints: [Option<Fingerprint>; 2],
     /// The scene to play, if any. In that case, `recording` is the first run of the scene, as its author wrote it.
     pub scene: Option<Rc<Scene>>,
     /// The playback speed.
@@ -57,6 +59,7 @@ impl Start {
             opening: None,
             at,
             steps_back: 0,
+            fingerprints: [None; 2],
             scene: None,
             speed: Speed::default(),
             autoplay: false,
@@ -93,11 +96,13 @@ impl Start {
             steps_back,
             figure,
             hidden,
+            fingerprint,
         } = Presentation::decode(link)?;
         Ok(Self {
             steps_back,
             figure,
             hidden,
+            fingerprints: [fingerprint, None],
             ..Self::new(recording, at)
         })
     }

@@ -34,15 +34,14 @@ pub(super) fn current_fragment() -> String {
     hash.strip_prefix('#').unwrap_or_default().to_owned()
 }
 
-/// Replaces the fragment after a short delay, without adding a history entry. Dropping the timer cancels the update.
-pub(super) fn update_address(fragment: impl FnOnce() -> String + 'static) -> Timeout {
+/// Calls `update` after a short delay, unless the user has navigated by then. Dropping the timer cancels the call.
+pub(super) fn update_address(update: impl FnOnce() + 'static) -> Timeout {
     let old_fragment = current_fragment();
     Timeout::new(UPDATE_DELAY_MS, move || {
-        // The user may have followed a link in the meantime, and this timer can fire before the `hashchange` event.
-        if current_fragment() != old_fragment {
-            return;
+        // This timer can fire between the click on a link and its `hashchange` event.
+        if current_fragment() == old_fragment {
+            update();
         }
-        replace_url(&format!("#{}", fragment()));
     })
 }
 

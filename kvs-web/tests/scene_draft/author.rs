@@ -18,12 +18,12 @@ const PAUSE: Span = Span::from_us(2_718_281);
 const BUTTONS: u32 = 4;
 
 /// Plays in the zoo, at the pace of a person.
-pub(super) struct Author {
-    pub(super) run: GuidedPlayer,
+pub(crate) struct Author {
+    pub(crate) run: GuidedPlayer,
 }
 
 impl Author {
-    pub(super) fn open(store: &str) -> Self {
+    pub(crate) fn open(store: &str) -> Self {
         let catalog = published_library().catalog();
         let start = preset_start(&catalog.get(store), catalog);
         let mut run = GuidedPlayer::new(Player::new(start.recording.clone()), catalog);
@@ -34,17 +34,17 @@ impl Author {
         author
     }
 
-    pub(super) fn apply(&mut self, command: Command) {
+    pub(crate) fn apply(&mut self, command: Command) {
         let _changes = self.run.apply(command).unwrap();
         self.run.player.finish_seek();
     }
 
-    pub(super) fn wait(&mut self, span: Span) {
+    pub(crate) fn wait(&mut self, span: Span) {
         self.apply(Command::Seek(self.run.player.now() + span));
     }
 
     /// Does what each of the statements says, with a while between them.
-    pub(super) fn play(&mut self, statements: &str) {
+    pub(crate) fn play(&mut self, statements: &str) {
         for statement in statements.split("; ") {
             self.apply(parse_command(&self.run.player, statement).unwrap());
             self.wait(PAUSE);
@@ -52,7 +52,7 @@ impl Author {
     }
 
     /// Does what a statement says, and pauses at once.
-    pub(super) fn start(&mut self, statement: &str) {
+    pub(crate) fn start(&mut self, statement: &str) {
         let Ok(Command::Continue(recording, _)) = parse_command(&self.run.player, statement) else {
             panic!("`{statement}` is no action");
         };
@@ -62,7 +62,7 @@ impl Author {
     }
 
     /// Presses Next, and waits for the end of its round, this many times.
-    pub(super) fn play_rounds(&mut self, count: u32) {
+    pub(crate) fn play_rounds(&mut self, count: u32) {
         for _ in 0..count {
             self.apply(Command::StepForward);
             while self.run.player.is_playing() {
@@ -83,14 +83,14 @@ impl Author {
     }
 
     /// Clicks something, and then waits for a short or a long time.
-    pub(super) fn act_at_random(&mut self, random: &mut Stream) {
+    pub(crate) fn act_at_random(&mut self, random: &mut Stream) {
         self.click_at_random(random);
         let longest_us = [100_000, 3_000_000][random.choose(2) as usize];
         self.wait(Span::from_us((1 + random.choose(longest_us)).into()));
     }
 
     /// Clicks something during a pause, and then plays a few rounds.
-    pub(super) fn act_between_rounds(&mut self, random: &mut Stream) {
+    pub(crate) fn act_between_rounds(&mut self, random: &mut Stream) {
         let began = self.run.player.now();
         self.apply(Command::Pause);
         self.click_at_random(random);
@@ -102,7 +102,7 @@ impl Author {
     }
 
     /// Makes a move as the network.
-    pub(super) fn move_at_random(&mut self, random: &mut Stream) {
+    pub(crate) fn move_at_random(&mut self, random: &mut Stream) {
         self.apply(Command::BeTheNetwork);
         match random.choose(3) {
             0 => self.click_at_random(random),
@@ -110,7 +110,7 @@ impl Author {
         }
     }
 
-    pub(super) fn draft(&self) -> SceneDraft {
+    pub(crate) fn draft(&self) -> SceneDraft {
         SceneDraft::new(&self.run).expect("the run can be told in steps")
     }
 }

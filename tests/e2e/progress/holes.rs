@@ -22,7 +22,7 @@ fn fill_hole(page: &Page, scene: &Element<'_>, code: &str) {
 }
 
 /// Waits for words anywhere in a scene, including its editor.
-fn wait_for_words(scene: &Element<'_>, words: &str) {
+pub(crate) fn wait_for_words(scene: &Element<'_>, words: &str) {
     let text = "[element, find('kvs-editor')].map((part) => part?.shadowRoot?.textContent).join()";
     scene.wait_until(words, &format!("{text}.includes({})", json!(words)));
 }
@@ -82,7 +82,7 @@ fn hole_is_solved_by_a_right_suggestion_but_not_by_the_books_answer() {
 fn hole_is_no_longer_solved_when_the_long_search_refutes_its_code() {
     // Only a long run uses this key, and the search takes hundreds of other runs to get to one.
     let code = r#"let waits = true; assert!(op.key().is_none_or(|key| key.as_str() != "k8"));"#;
-    let entry = "kvs-zoo/solved/scenes/one_server/who_waits.kvs";
+    let entry = "kvs-zoo/book(/book/)/solved/scenes/one_server/who_waits.kvs";
     let page = browse(LAPTOP);
     page.go(&book_address("one-server.html"));
     let scene = scroll_to_scene(&page, "who_waits");
@@ -98,7 +98,7 @@ fn hole_is_no_longer_solved_when_the_long_search_refutes_its_code() {
 }
 
 /// Fills a hole of the Raft chapters. Each is a numbered rule of one program, which their last scene tests.
-fn fill_raft_rule_2(page: &Page) {
+pub(crate) fn fill_raft_rule_2(page: &Page) {
     page.go(&book_address("raft.html"));
     let fill_rule_2 = ["Fix it", "Show suggestions", "refuse if I have backed a rival"];
     let two_votes = press_buttons(page, "two_votes", &fill_rule_2);
@@ -121,8 +121,8 @@ fn last_scene_counts_the_holes_wherever_they_are_filled() {
     fill_raft_rule_2(&page);
 
     // Fill a second hole in the last scene, which opens a rule that fails. So plant the wrong code in rule 9.
-    let rule_2 = "localStorage['kvs-zoo/hole/small-raft/a-friendly-voter/rule']";
-    let rule_9 = "localStorage['kvs-zoo/hole/small-raft/a-long-log-and-a-short-one/rule']";
+    let rule_2 = "localStorage['kvs-zoo/book(/book/)/hole/small-raft/a-friendly-voter/rule']";
+    let rule_9 = "localStorage['kvs-zoo/book(/book/)/hole/small-raft/a-long-log-and-a-short-one/rule']";
     page.script(&format!("{rule_9} = {rule_2}"));
     page.go(&book_address("raft-repair.html"));
     let repair_rule_9 = [

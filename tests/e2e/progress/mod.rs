@@ -1,20 +1,20 @@
 //! The book remembers a reader's progress in the browser's storage.
 
 mod answers;
-mod holes;
-mod storage;
+pub(crate) mod holes;
+pub(crate) mod storage;
 
 use serde_json::{Value, json};
 
 use crate::harness::element::Element;
 use crate::harness::{Page, site};
 
-fn book_address(file: &str) -> String {
+pub(crate) fn book_address(file: &str) -> String {
     format!("{}book/{file}", site())
 }
 
 /// Scrolls to a scene of the open chapter, and waits until it runs.
-fn scroll_to_scene<'a>(page: &'a Page, name: &str) -> Element<'a> {
+pub(crate) fn scroll_to_scene<'a>(page: &'a Page, name: &str) -> Element<'a> {
     let scene = page.assign_id(&format!("[src$='/{name}.kvs']"), name);
     // The page holds its place after a reload, until the reader acts.
     page.script("dispatchEvent(new Event('wheel'))");
@@ -23,7 +23,7 @@ fn scroll_to_scene<'a>(page: &'a Page, name: &str) -> Element<'a> {
 }
 
 /// Scrolls to a scene, and presses the buttons with these labels.
-fn press_buttons<'a>(page: &'a Page, scene: &str, labels: &[&str]) -> Element<'a> {
+pub(crate) fn press_buttons<'a>(page: &'a Page, scene: &str, labels: &[&str]) -> Element<'a> {
     let scene = scroll_to_scene(page, scene);
     let buttons = "[...element.shadowRoot.querySelectorAll('button:enabled, [role=button]')]";
     let click = "new MouseEvent('click', { bubbles: true, composed: true })";
@@ -44,6 +44,6 @@ fn badge_once_answered(page: &Page, scene: &str) -> Value {
     scene.eval("element.dataset.solved")
 }
 
-fn local_storage(page: &Page) -> Value {
+pub(crate) fn local_storage(page: &Page) -> Value {
     page.script("return { ...localStorage }")
 }

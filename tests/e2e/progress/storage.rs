@@ -7,7 +7,7 @@ use crate::harness::axe::assert_accessible;
 use crate::harness::text::assert_contains;
 use crate::harness::{LAPTOP, Page, browse, site};
 
-const STATUS: &str = "#progress [role=status]";
+pub(crate) const STATUS: &str = "#progress [role=status]";
 
 /// Solves the scene `everywhere` of `disk.html`, which asks for a read of a missing key.
 fn solve_everywhere(page: &Page) {
@@ -17,9 +17,9 @@ fn solve_everywhere(page: &Page) {
 /// Fills the storage with progress, a file of the reader, and an entry of another site. Returns all entries.
 fn fill_storage(page: &Page) -> Value {
     let entries = json!({
-        "kvs-zoo/solved/scenes/disk/delete.kvs": "true",
-        "kvs-zoo/hole/a/b/code/f": "rule",
-        "kvs-zoo/place": r#"{"file":"disk.html"}"#,
+        "kvs-zoo/book(/book/)/solved/scenes/disk/delete.kvs": "true",
+        "kvs-zoo/book(/book/)/hole/a/b/code/f": "rule",
+        "kvs-zoo/book(/book/)/place": r#"{"file":"disk.html"}"#,
         "kvs-zoo/file/7": "old",
         "other": "site",
     });
@@ -34,7 +34,7 @@ fn export(page: &Page) {
 }
 
 /// Imports a file whose contents are the value of a JavaScript expression.
-fn import(page: &Page, contents: &str) {
+pub(crate) fn import(page: &Page, contents: &str) {
     let choose = format!(
         "const picker = document.querySelector('#progress input'), chosen = new DataTransfer();
          document.querySelector('{STATUS}').textContent = '';
@@ -97,6 +97,29 @@ fn confirmed_start_over_deletes_only_the_progress() {
 }
 
 #[test]
+fn start_over_keeps_what_other_books_have_saved() {
+    let page = browse(LAPTOP);
+    page.go(&book_address("index.html"));
+    let others = json!({
+        "kvs-zoo/book(/another/book/)/hole/a/b/code/1": "in a copy of this book",
+        "kvs-zoo/guest/hole/a/b/c/code/1": "on another author's page",
+        "kvs-zoo/hole/a/b/code/1": "in any book, by an earlier release",
+        "kvs-zoo/solved/scenes/disk/delete.kvs": "true",
+    });
+    page.script(&format!("Object.assign(localStorage, {others})"));
+    page.reload();
+    page.wait_for_text("#progress li", "1 of 10 solved");
+
+    page.script("window.confirm = () => true");
+    page.click("[name=start-over]");
+
+    page.wait_until_gone("#progress li");
+    for (key, value) in others.as_object().unwrap() {
+        assert_eq!(local_storage(&page)[key], *value, "{key}");
+    }
+}
+
+#[test]
 fn import_restores_an_export_without_overwriting_newer_files() {
     let page = browse(LAPTOP);
     page.go(&book_address("index.html"));
@@ -107,6 +130,11 @@ fn import_restores_an_export_without_overwriting_newer_files() {
     page.script("localStorage['kvs-zoo/file/7'] = 'new'");
 
     // The exported file gets the next number, however often it is imported.
+    let code = entries
+        .as_object_mut()
+        .unwrap()
+        .remove("kvs-zoo/book(/book/)/hole/a/b/code/f");
+    entries["kvs-zoo/hole/a/b/code/f"] = code.unwrap();
     entries["kvs-zoo/file/7"] = "new".into();
     entries["kvs-zoo/file/8"] = "old".into();
     for attempt in ["first", "second"] {
@@ -163,6 +191,7 @@ fn failed_import_changes_nothing() {
     for (contents, error) in [
         (truncated, "is damaged"),
         ("'null'", "is damaged"),
+        ("`{ \"format\": \"kvs-zoo progress 2\" }`", "a later version"),
         (with_foreign_entry.as_str(), "is damaged"),
         (over_quota.as_str(), "no room"),
     ] {

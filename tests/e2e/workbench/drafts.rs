@@ -36,6 +36,19 @@ fn starting_over_moves_the_code_to_the_drafts() {
 }
 
 #[test]
+fn hole_with_a_similar_title_does_not_open_with_the_code_of_another() {
+    let page = browse(LAPTOP);
+    let titled = |title| TWO_VOTES.replace("A friendly voter", title);
+    open_scene(&page, &titled("Raft: старые запросы"));
+    page.type_code("let mine = 2;");
+
+    open_scene(&page, &titled("Raft: кто ждёт"));
+    page.wait_for_editor_text(HOLE, "");
+    let code = page.string(&format!("return {EDITOR}.textContent"));
+    assert!(!code.contains("let mine"), "{code}");
+}
+
+#[test]
 fn overwriting_the_code_of_another_tab_moves_it_to_the_drafts() {
     let page = browse(LAPTOP);
     open_scene(&page, TWO_VOTES);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kvs_lesson::author::first_different_run;
-use kvs_lesson::workbench::{TestVerdict, WorkerTask, scene_slug};
+use kvs_lesson::workbench::{TestVerdict, WorkerTask, scene_name};
 
 use super::{HARMLESS_WRITE, Page};
 use crate::effort::effort;
@@ -21,14 +21,14 @@ fn editor_shows_none_of_the_authors_markup() {
     });
 }
 
-/// The slug identifies a hole in links.
+/// The name identifies a hole in links.
 #[test]
-fn each_hole_has_a_unique_slug() {
+fn each_hole_has_a_unique_name() {
     let mut owners = BTreeMap::new();
     sweep(scenes_with("hole"), |name, text| {
-        let earlier = owners.insert(scene_slug(&parse_scene(&text)), name.to_owned());
+        let earlier = owners.insert(scene_name(&parse_scene(&text)), name.to_owned());
 
-        assert_eq!(earlier, None, "{name} has the slug of another scene");
+        assert_eq!(earlier, None, "{name} has the name of another scene");
     });
 }
 

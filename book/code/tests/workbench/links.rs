@@ -1,9 +1,11 @@
 //! Links that share a reader's answer: the code in the hole (the gap that the reader fills in), and a patch with any
 //! changes to the rest of the file.
 
+use kvs_lesson::share::Unreadable;
 use kvs_lesson::workbench::{Answer, AnswerLink, Draft, InvalidAnswerLink};
 
 use super::Page;
+use crate::scenes::parse_scene;
 
 const SCENE: &str = "raft/two_votes";
 const CHAPTER_URL: &str = "raft.html#votes";
@@ -60,7 +62,11 @@ fn truncated_link_is_invalid() {
         let link = link_to(&page, &draft, CHAPTER_URL);
         let truncated = &link[..link.len() - 4];
 
-        assert_eq!(AnswerLink::from_url(truncated, &page.scene), Err(InvalidAnswerLink), "{truncated}");
+        assert_eq!(
+            AnswerLink::from_url(truncated, &page.scene),
+            Err(InvalidAnswerLink(Unreadable::Damaged)),
+            "{truncated}"
+        );
     }
 }
 
@@ -72,6 +78,20 @@ fn scene_ignores_a_link_to_another_scene() {
         let link = link_to(&page, &draft, CHAPTER_URL);
 
         assert_eq!(AnswerLink::from_url(&link, &other_scene), Ok(None), "{link}");
+    }
+}
+
+#[test]
+fn titles_that_differ_only_in_other_scripts_or_in_signs_name_different_scenes() {
+    let text = Page::open(SCENE).scene.text.clone().unwrap();
+    let titled = |title: &str| parse_scene(&text.replace("A friendly voter", title));
+    let answer = AnswerLink { answer: Answer::default(), attack: Vec::new() };
+    let pairs = [["Raft: старые запросы", "Raft: кто ждёт"], ["If a < b", "If a > b"], ["投票", "日志"]];
+    for [one, other] in pairs {
+        let link = answer.to_url(CHAPTER_URL, &titled(one));
+
+        assert_eq!(AnswerLink::from_url(&format!("{link})."), &titled(one)), Ok(Some(answer.clone())));
+        assert_eq!(AnswerLink::from_url(&link, &titled(other)), Ok(None));
     }
 }
 

@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use kvs_lesson::share::{Unreadable, encode_data};
 use kvs_lesson::workshop::{BrowserStorage, OpenFile, OpenFileError, SavedFiles};
 
 use super::template;
@@ -62,6 +63,22 @@ impl Tab {
     fn texts(&self) -> Vec<String> {
         self.files.files().into_iter().map(|saved| saved.file.text).collect()
     }
+}
+
+#[test]
+fn file_that_cannot_be_read_is_named_and_never_overwritten() {
+    let browser = Browser::default();
+    let later = encode_data(&(1_u64, "a.rs", "text", None::<String>, "a further field"));
+    // The next file would get this ID.
+    browser.set("kvs-zoo/file/1", Some(&later));
+    let mut tab = browser.tab();
+
+    tab.write("new");
+
+    assert_eq!(browser.get("kvs-zoo/file/1"), Some(later));
+    assert_eq!(tab.texts(), ["new"]);
+    assert_eq!(tab.files.problem(), Some(OpenFileError::Saved(Unreadable::LaterVersion)));
+    assert_eq!(tab.files.open("file/1").err(), tab.files.problem());
 }
 
 /// Returns two tabs that have the same saved file open.
@@ -134,7 +151,7 @@ fn invalid_address_is_refused_with_its_reason() {
     let truncated = &template("raft-lab").address()[..99];
     let too_many_lines = template("raft-lab").with_text("\r".repeat(9_000)).address();
 
-    assert_eq!(files.open(truncated).err(), Some(OpenFileError::DamagedLink));
+    assert_eq!(files.open(truncated).err(), Some(OpenFileError::Link(Unreadable::Damaged)));
     assert_eq!(files.open(&too_many_lines).err(), Some(OpenFileError::TooLong));
     assert_eq!(files.open("file/7").err(), Some(OpenFileError::NotFound));
     assert_eq!(files.open("elephant").err(), Some(OpenFileError::UnknownTemplate));

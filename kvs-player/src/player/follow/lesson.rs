@@ -49,15 +49,14 @@ impl Player {
     }
 
     pub(in crate::player) fn find_consequence(&self, ending: &Ending) -> Option<(Consequence, Conclusion)> {
-        let run = self.checked_run()?;
         match ending {
             Ending::Request(path) => {
-                let consequence = Consequence::of_request(path, &run, self.sim())?;
+                let consequence = self.look_for_consequence(|run| Consequence::of_request(path, run, self.sim()))?;
                 let conclusion = consequence.conclude_request(path, self.recording(), self.world());
                 Some((consequence, conclusion))
             }
             Ending::Fault(story) => {
-                let consequence = Consequence::of_fault(story, &run, self.sim())?;
+                let consequence = self.look_for_consequence(|run| Consequence::of_fault(story, run, self.sim()))?;
                 let conclusion = consequence.conclude_fault(story, self.recording(), self.world());
                 Some((consequence, conclusion))
             }

@@ -8,9 +8,9 @@
 //! If the second address has no inputs, its store gets those of the first. So `replicated/vs/raft` plays the opening of
 //! Replicated in Raft, too.
 
-use kvs_lesson::share::{self, ShareError};
+use kvs_lesson::share::{self, Presentation, ShareError};
+use kvs_player::Player;
 use kvs_process::store::{Catalog, ClusterConfig, Names, OptionError};
-use kvs_process::time::Time;
 use kvs_sim::Recording;
 
 use super::openings::{self, PAGE_NAME};
@@ -32,11 +32,14 @@ pub(crate) fn parse_link(fragment: &str, catalog: &Catalog) -> Result<Start, Sha
         return openings::start(name, catalog).ok_or(ShareError::BadPart(PAGE_NAME));
     };
 
-    let start = match catalog.find(first) {
+    let mut start = match catalog.find(first) {
         Some(store) => preset_start(&store, catalog),
         None => Start::from_link(first, catalog)?,
     };
-    let (mut second, _) = share::decode(second, catalog)?;
+    let fingerprint = Presentation::decode(second)?.fingerprint;
+    let (mut second, second_at) = share::decode(second, catalog)?;
+    // Both runs open at the instant of the first.
+    start.fingerprints[1] = fingerprint.filter(|_| second_at == start.at && !second.inputs().is_empty());
     if second.inputs().is_empty() {
         second = second_run(&start.recording, second.config)?;
     }
@@ -46,8 +49,13 @@ pub(crate) fn parse_link(fragment: &str, catalog: &Catalog) -> Result<Start, Sha
     Ok(start.versus(second))
 }
 
-pub(super) fn join(first_link: &str, second: &Recording) -> String {
-    format!("{first_link}{SEPARATOR}{}", share::encode(second, Time::ZERO))
+pub(super) fn join(first_link: &str, second: &Player) -> String {
+    let presentation = Presentation {
+        fingerprint: second.fingerprint(),
+        ..Presentation::default()
+    };
+    let second_link = share::encode_presented(second.recording(), second.now(), &presentation);
+    format!("{first_link}{SEPARATOR}{second_link}")
 }
 
 /// Repeats a run in another store, for the second side of a comparison.

@@ -14,7 +14,7 @@ mod link;
 mod mirror;
 pub mod openings;
 
-use kvs_lesson::share;
+use kvs_lesson::share::{self, Oversize};
 use kvs_player::{Changes, Command, CommandError};
 use kvs_process::message::Caption;
 use kvs_process::store::ClusterConfig;
@@ -145,6 +145,7 @@ impl Runs {
         };
         let introduction = start.opening.as_ref().and_then(|_| self.first.introduction().cloned());
         let comparison = self.compare_with(second);
+        comparison.second.expected = start.fingerprints[1].map(|fingerprint| (start.at, fingerprint));
         comparison.is_prepared = start.opening.is_some();
         comparison.introduction = introduction;
         Ok(changes)
@@ -383,8 +384,25 @@ impl Runs {
     /// Returns the URL fragment, without `#`, that opens the runs at their current moment.
     pub fn link(&self) -> String {
         match &self.comparison {
-            Some(comparison) => link::join(&self.first.link(), comparison.second.player.recording()),
+            Some(comparison) => link::join(&self.first.link(), &comparison.second.player),
             None => self.first.link(),
         }
+    }
+
+    /// Like [`link`](Self::link), but fails if the link wouldn't open.
+    pub fn checked_link(&self) -> Result<String, Oversize> {
+        for side in Side::BOTH {
+            let player = &self.side(side).player;
+            share::check_size(player.recording(), player.now())?;
+        }
+        Ok(self.link())
+    }
+
+    /// Returns a warning if a link has led to another run than its sender has seen. It is only returned once.
+    pub fn take_link_warning(&mut self) -> Option<&'static str> {
+        let has_diverged = Side::BOTH.map(|side| self.side_mut(side).take_divergence());
+        has_diverged.contains(&true).then_some(
+            "This run has changed since its link was made: this version of the playground plays it differently.",
+        )
     }
 }

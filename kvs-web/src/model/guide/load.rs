@@ -54,6 +54,7 @@ impl GuidedPlayer {
         self.enter(mode);
         self.player.set_following(following);
         self.pace = Pace::Running;
+        self.expected = start.fingerprints[0].map(|fingerprint| (start.at, fingerprint));
         self.display = Display {
             figure: start.figure,
             hidden: start.hidden.clone(),
@@ -107,6 +108,16 @@ impl GuidedPlayer {
         self.anomaly = AnomalyState::SeekingStart;
         self.update_explanation();
         Ok(changes)
+    }
+
+    /// Whether the run has reached the instant of its link, and has gone differently than for the link's sender. The
+    /// result is only returned once.
+    pub(crate) fn take_divergence(&mut self) -> bool {
+        let Some((reached_at, found)) = self.player.first_arrival() else {
+            return false;
+        };
+        let expected = self.expected.take();
+        expected.is_some_and(|(at, fingerprint)| at == reached_at && fingerprint != found)
     }
 
     /// Leaves the inputs of an opening alone, unless it ends with a request that is still on its way.

@@ -20,7 +20,7 @@ use std::rc::Rc;
 
 use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction};
 use kvs_lesson::work::{FoundRun, JobReport};
-use kvs_player::{Changes, Command, CommandError, Player};
+use kvs_player::{Changes, Command, CommandError, Fingerprint, Player};
 use kvs_process::store::{Catalog, Figure};
 use kvs_process::time::{Span, Time};
 use kvs_sim::Recording;
@@ -89,6 +89,8 @@ pub struct GuidedPlayer {
     opening: Option<Rc<Opening>>,
     /// The time of the write with which an empty run has been warmed up.
     warm_up_time: Option<Time>,
+    /// The instant at which a link has opened the run, with the fingerprint that the link expects there.
+    pub(super) expected: Option<(Time, Fingerprint)>,
     /// The reader's settings.
     pub preferences: Preferences,
     /// The parts of the picture that are shown.
@@ -106,6 +108,7 @@ impl GuidedPlayer {
             anomaly: AnomalyState::Clear,
             opening: None,
             warm_up_time: None,
+            expected: None,
             preferences: Preferences::default(),
             display: Display::default(),
         }

@@ -185,22 +185,28 @@ impl GuidedPlayer {
         let player = &self.player;
         let hidden = self.display.hidden.clone();
         if let Some(playthrough) = self.playthrough() {
-            let presentation = Presentation {
-                steps_back: 0,
-                figure: self.display.figure,
-                hidden,
-            };
             let (mut recording, time) = match playthrough.puzzle_diagram() {
                 Some(diagram) => diagram.run_so_far(),
                 None => (self.recording_so_far(), player.now()),
             };
             keep_by_hand(&mut recording, time);
+            // The player only knows the fingerprint if the link leads to its very moment, and not to a puzzle's.
+            let is_players_run = playthrough.puzzle_diagram().is_none()
+                && recording.inputs() == player.past_inputs()
+                && player.steps_to_end_of_instant() == 0;
+            let presentation = Presentation {
+                steps_back: 0,
+                figure: self.display.figure,
+                hidden,
+                fingerprint: player.fingerprint().filter(|_| is_players_run),
+            };
             return share::encode_presented(&recording, time, &presentation);
         }
         let presentation = Presentation {
             steps_back: player.steps_to_end_of_instant(),
             figure: self.display.figure,
             hidden,
+            fingerprint: player.fingerprint(),
         };
         share::encode_presented(player.recording(), player.now(), &presentation)
     }

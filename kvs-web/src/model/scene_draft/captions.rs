@@ -22,8 +22,9 @@ use crate::model::zoo::resharding;
 /// A caption that would have more bytes than this leaves out what matters least.
 const LEN_MAX: usize = 220;
 
-/// Captions each step.
-pub(super) fn suggest(storyboard: &mut Storyboard) {
+/// Captions each step. A step with nothing to say is joined to the one before it, unless its index `is_kept`. Returns
+/// the former indices of the remaining steps.
+pub(super) fn suggest(storyboard: &mut Storyboard, is_kept: impl Fn(usize) -> bool) -> Vec<usize> {
     let mut was_by_hand = false;
     let mut told = Vec::new();
     let mut legs = Vec::new();
@@ -52,12 +53,12 @@ pub(super) fn suggest(storyboard: &mut Storyboard) {
         storyboard.steps[index].caption = if is_switch { String::new() } else { words.join() };
     }
     join_legs(&mut storyboard.steps, &legs);
-    join_waits(&mut storyboard.steps);
+    join_waits(&mut storyboard.steps, is_kept)
 }
 
 /// Moves the caption for letting time pass by hand to the step in which it passes. Then joins each wait that has
 /// nothing new to say to the step before it.
-fn join_waits(steps: &mut Vec<StoryboardStep>) {
+fn join_waits(steps: &mut Vec<StoryboardStep>, is_kept: impl Fn(usize) -> bool) -> Vec<usize> {
     let mut last_caption = String::new();
     for index in 0..steps.len() {
         if let [wait, next, ..] = &mut steps[index..]
@@ -75,15 +76,22 @@ fn join_waits(steps: &mut Vec<StoryboardStep>) {
         }
     }
 
-    steps.dedup_by(|step, previous| {
-        let is_silent = step.caption.is_empty() && (step.inputs.is_empty() || stops_time(step));
-        if is_silent {
-            previous.statements.append(&mut step.statements);
-            previous.inputs.end = step.inputs.end;
-            previous.end = step.end;
+    let mut remaining = Vec::new();
+    for (index, mut step) in mem::take(steps).into_iter().enumerate() {
+        let is_silent = step.caption.is_empty() && (step.inputs.is_empty() || stops_time(&step));
+        match steps.last_mut() {
+            Some(previous) if is_silent && !is_kept(index) => {
+                previous.statements.append(&mut step.statements);
+                previous.inputs.end = step.inputs.end;
+                previous.end = step.end;
+            }
+            _ => {
+                steps.push(step);
+                remaining.push(index);
+            }
         }
-        is_silent
-    });
+    }
+    remaining
 }
 
 /// Whether the author becomes the network in a step, or is that again after she has let time pass.

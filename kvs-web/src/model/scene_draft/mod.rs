@@ -1,6 +1,7 @@
 //! The scene that an author makes of the current run: its [`Storyboard`], and what the author has chosen and written.
 
 mod captions;
+mod edits;
 mod replay;
 mod stops;
 
@@ -12,13 +13,16 @@ use kvs_player::Player;
 use kvs_process::store::{Figure, Names};
 use kvs_process::time::Time;
 use kvs_sim::explore::missing_expectation;
-use kvs_sim::schedule::{SceneHeader, Schedule};
+use kvs_sim::schedule::{CodeChoice, SceneHeader, Schedule};
 use kvs_sim::storyboard::{Storyboard, StoryboardStep};
 
+pub use self::edits::SceneEdits;
+use self::edits::{ActionId, PictureChoice, StepId};
 use super::code;
 use super::guide::GuidedPlayer;
 
-/// A scene whose author doesn't have to know the schedule language.
+/// A scene whose author doesn't have to know the schedule language. Its methods record each change in its
+/// [`edits`](Self::edits), from which a later draft takes them over.
 #[derive(Clone, Debug, PartialEq)]
 pub struct SceneDraft {
     /// The steps, with the author's captions.
@@ -33,29 +37,45 @@ pub struct SceneDraft {
     pub figures: Vec<Figure>,
     /// The kinds of messages that servers handle in this run, whose code the scene can show.
     pub handled_kinds: Vec<String>,
-    /// The narrator's caption for each step.
-    suggestions: Vec<String>,
+    edits: SceneEdits,
+    /// The ID of each step.
+    step_ids: Vec<StepId>,
+    /// Whether each of the author's actions is told round by round.
+    is_detailed: Vec<(ActionId, bool)>,
 }
 
 impl SceneDraft {
     /// Makes a scene of the run so far, which begins with the reader's own first action. Returns `None` if the run
     /// is too long.
     pub fn new(run: &GuidedPlayer) -> Option<Self> {
+        Self::with_edits(run, SceneEdits::default())
+    }
+
+    /// Like [`new`](Self::new), with what the author has written for an earlier draft.
+    pub fn with_edits(run: &GuidedPlayer, edits: SceneEdits) -> Option<Self> {
         /// The run is replayed several times, on the main thread.
         const WORK_MAX: u64 = 50_000;
 
         if run.player.work() > WORK_MAX {
             return None;
         }
-        let mut storyboard = Storyboard::new(&run.recording_so_far(), &[], end_of(&run.player))?;
+        let recording = run.recording_so_far();
+        let mut storyboard = Storyboard::new(&recording, &[], end_of(&run.player))?;
+        let actions = ActionId::all(&recording);
+        let action_of = |step: &StoryboardStep| actions.get(step.inputs.end).copied();
+
         let prepared = run.prepared_inputs();
-        let stops = stops::choose(&storyboard, prepared);
+        let stops = stops::choose(&storyboard, prepared, |step| edits.detail_of(action_of(step)?));
+        let is_detailed = storyboard.steps.iter().filter_map(action_of);
+        let is_detailed = is_detailed.map(|action| (action, stops.is_short)).collect();
         if let Some(last) = storyboard.steps.last()
-            && !stops.is_empty()
+            && !stops.times.is_empty()
         {
-            storyboard = Storyboard::new(&storyboard.recording, &stops, last.end)?;
+            storyboard = Storyboard::new(&storyboard.recording, &stops.times, last.end)?;
         }
-        captions::suggest(&mut storyboard);
+
+        let ids = StepId::all(&storyboard.steps, &actions);
+        let remaining = captions::suggest(&mut storyboard, |index| edits.refers_to(ids[index]));
         let first_own = storyboard.steps.iter().position(|step| step.inputs.end > prepared);
         let first_step = first_own.unwrap_or(0);
 
@@ -70,8 +90,7 @@ impl SceneDraft {
         figures.retain(|figure| why_empty(*figure, &at_end).is_none());
         let figure = run.display.figure.or_else(|| figure::suggest(&at_end));
 
-        Some(Self {
-            suggestions: storyboard.steps.iter().map(|step| step.caption.clone()).collect(),
+        let mut draft = Self {
             introduction: storyboard.introduction(first_step),
             storyboard,
             first_step,
@@ -82,47 +101,113 @@ impl SceneDraft {
             },
             figures,
             handled_kinds: code::handled_kinds(&at_end),
-        })
+            edits,
+            step_ids: remaining.into_iter().map(|index| ids[index]).collect(),
+            is_detailed,
+        };
+        draft.apply_edits();
+        Some(draft)
     }
 
-    /// Chooses the figure. If it is to stand `alone`, the scene loses all that belongs to the stage.
-    pub fn choose_figure(&mut self, figure: Option<Figure>, alone: bool) {
-        self.header.figure = figure;
-        self.header.hides_stage = alone;
-        if alone {
-            self.header.code = None;
-            self.header.shows_path = false;
+    fn apply_edits(&mut self) {
+        let edits = &self.edits;
+        for (step, id) in self.storyboard.steps.iter_mut().zip(&self.step_ids) {
+            if let Some(caption) = edits.caption(*id) {
+                step.caption.clone_from(caption);
+            }
         }
+        if let Some(index) = self.step_ids.iter().position(|id| Some(*id) == edits.first_step) {
+            self.first_step = index;
+        }
+        self.introduction = match &edits.introduction {
+            Some(introduction) => introduction.clone(),
+            None => self.storyboard.introduction(self.first_step),
+        };
+        self.header.title = Some(edits.title.clone()).filter(|title| !title.is_empty());
+        if let Some(picture) = &edits.picture {
+            picture.apply(&mut self.header, &self.figures, &self.handled_kinds);
+        }
+    }
+
+    /// What the author has written and chosen, including captions for steps that this draft lacks.
+    pub fn edits(&self) -> &SceneEdits {
+        &self.edits
+    }
+
+    /// Sets the title. An empty text removes it.
+    pub fn set_title(&mut self, title: String) {
+        self.header.title = Some(title.clone()).filter(|title| !title.is_empty());
+        self.edits.title = title;
+    }
+
+    /// Sets the caption of the picture before the first step.
+    pub fn set_introduction(&mut self, introduction: String) {
+        self.introduction.clone_from(&introduction);
+        self.edits.introduction = Some(introduction);
+    }
+
+    /// Sets the caption of the step at this index.
+    pub fn set_caption(&mut self, index: usize, caption: String) {
+        let id = self.step_ids[index];
+        self.storyboard.steps[index].caption.clone_from(&caption);
+        self.edits.captions.retain(|(other, _)| *other != id);
+        self.edits.captions.push((id, caption));
+        self.keep_steps();
     }
 
     /// Lets the scene begin with another step. The introduction follows, unless the author has edited it.
     pub fn start_at(&mut self, first_step: usize) {
-        if self.introduction == self.storyboard.introduction(self.first_step) {
-            self.introduction = self.storyboard.introduction(first_step);
-        }
-        self.first_step = first_step;
+        self.edits.first_step = Some(self.step_ids[first_step]);
+        self.keep_steps();
+        self.apply_edits();
     }
 
-    /// Takes over what the author has written for an earlier draft, as far as this one begins with the same steps.
-    pub fn continue_from(&mut self, earlier: &Self) {
-        // The wait after an action changes when the author plays on.
-        let is_same = |(step, earlier_step): &(&StoryboardStep, &StoryboardStep)| {
-            let only_wait = step.inputs.is_empty() && earlier_step.inputs.is_empty();
-            only_wait || step.statements.first() == earlier_step.statements.first()
-        };
-        let pairs = self.storyboard.steps.iter().zip(&earlier.storyboard.steps);
-        let common = pairs.take_while(is_same).count();
-
-        for (index, written) in earlier.storyboard.steps[..common].iter().enumerate() {
-            if written.caption != earlier.suggestions[index] {
-                self.storyboard.steps[index].caption.clone_from(&written.caption);
+    /// Makes later drafts divide the actions so far into the same steps, however long the run gets.
+    fn keep_steps(&mut self) {
+        for &(action, is_detailed) in &self.is_detailed {
+            if self.edits.detail_of(action).is_none() {
+                self.edits.is_detailed.push((action, is_detailed));
             }
         }
-        if common > earlier.first_step {
-            self.first_step = earlier.first_step;
-            self.introduction.clone_from(&earlier.introduction);
-            self.header = earlier.header.clone();
-        }
+    }
+
+    /// Chooses the figure. If it is to stand `alone`, the scene loses all that belongs to the stage.
+    pub fn choose_figure(&mut self, figure: Option<Figure>, alone: bool) {
+        self.change_picture(|header| {
+            header.figure = figure;
+            header.hides_stage = alone;
+            if alone {
+                header.code = None;
+                header.shows_path = false;
+            }
+        });
+    }
+
+    /// Chooses the code that is shown beside the stage.
+    pub fn choose_code(&mut self, code: Option<CodeChoice>) {
+        self.change_picture(|header| header.code = code);
+    }
+
+    /// Switches whether the scene follows each request, message by message.
+    pub fn toggle_path(&mut self) {
+        self.change_picture(|header| header.shows_path = !header.shows_path);
+    }
+
+    fn change_picture(&mut self, change: impl FnOnce(&mut SceneHeader)) {
+        change(&mut self.header);
+        self.edits.picture = Some(PictureChoice::of(&self.header));
+    }
+
+    /// Returns the author's captions for steps that this run doesn't have, as after a rewind.
+    pub fn unused_captions(&self) -> Vec<&str> {
+        let unused = self.edits.captions.iter().filter(|(id, _)| !self.step_ids.contains(id));
+        let texts = unused.map(|(_, caption)| caption.as_str());
+        texts.filter(|caption| !caption.is_empty()).collect()
+    }
+
+    /// Deletes the [unused captions](Self::unused_captions).
+    pub fn discard_unused_captions(&mut self) {
+        self.edits.captions.retain(|(id, _)| self.step_ids.contains(id));
     }
 
     /// Returns the scene in the schedule language.

@@ -29,16 +29,29 @@ enum StopKind {
     Detail,
 }
 
-/// Returns the times of the stops, in order. Skips the first `prepared` inputs, which aren't the author's.
-pub(super) fn choose(storyboard: &Storyboard, prepared: usize) -> Vec<Time> {
+/// The stops of a scene.
+pub(super) struct Stops {
+    /// Their times, in order.
+    pub(super) times: Vec<Time>,
+    /// Whether the run is told round by round, apart from the actions for which that was already decided.
+    pub(super) is_short: bool,
+}
+
+/// Chooses the stops. Skips the first `prepared` inputs, which aren't the author's. `detail_of` says whether a step is
+/// told round by round, if that is already decided.
+pub(super) fn choose(
+    storyboard: &Storyboard,
+    prepared: usize,
+    detail_of: impl Fn(&StoryboardStep) -> Option<bool>,
+) -> Stops {
     let own_steps = storyboard.steps.iter().filter(|step| step.inputs.end > prepared);
-    let candidates: Vec<Vec<Stop>> = own_steps.map(|step| candidates(storyboard, step)).collect();
+    let candidates: Vec<Vec<Stop>> = own_steps.clone().map(|step| candidates(storyboard, step)).collect();
     let is_short = candidates.iter().map(|stops| 1 + stops.len()).sum::<usize>() <= DETAILED_STEPS_MAX;
 
     let mut times = Vec::new();
-    for stops in &candidates {
+    for (step, stops) in own_steps.zip(&candidates) {
         let of_kind = |kind: StopKind| stops.iter().filter(move |stop| stop.kind == kind).map(|stop| stop.time);
-        if is_short {
+        if detail_of(step).unwrap_or(is_short) {
             times.extend(stops.iter().map(|stop| stop.time));
         } else {
             times.extend(of_kind(StopKind::Action));
@@ -47,7 +60,7 @@ pub(super) fn choose(storyboard: &Storyboard, prepared: usize) -> Vec<Time> {
     }
     times.sort();
     times.dedup();
-    times
+    Stops { times, is_short }
 }
 
 fn candidates(storyboard: &Storyboard, step: &StoryboardStep) -> Vec<Stop> {

@@ -42,17 +42,36 @@ pub struct CheckJob {
 pub struct CheckResults {
     /// The guarantees that apply to the store, stronger ones first.
     pub guarantees: Vec<GuaranteeResult>,
-    /// The part that was checked, if the run was too long to check all of it.
-    pub prefix: Option<CheckedPrefix>,
+    /// Where the check has stopped for good. The results say nothing about the run after that.
+    pub limit: Option<CheckLimit>,
 }
 
-/// The beginning of a run that is too long to check in full.
+/// The end of the checked part of a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct CheckedPrefix {
-    /// The number of operations in it.
-    pub operations: u32,
-    /// Its length, in simulated seconds.
-    pub seconds: u32,
+pub struct CheckLimit {
+    /// The length of that part, in whole simulated seconds.
+    pub seconds: u64,
+    /// Whether the run has reached the most operations that are checked. If not, the worker has failed.
+    pub is_full: bool,
+}
+
+impl CheckLimit {
+    fn new(time: Time, is_full: bool) -> Self {
+        Self {
+            seconds: time.as_us() / 1_000_000,
+            is_full,
+        }
+    }
+
+    /// Says how much of the run was checked, and why.
+    pub fn describe(self) -> String {
+        let cause = if self.is_full {
+            format!("The check ends after {OPERATIONS_MAX} operations")
+        } else {
+            "The check has failed to continue".into()
+        };
+        format!("{cause}, at {} s. A later violation may go unnoticed.", self.seconds)
+    }
 }
 
 impl CheckResults {
@@ -64,10 +83,10 @@ impl CheckResults {
         Some(Self::new(judge.judge(&run, Budget::QUICK), None))
     }
 
-    fn new(judgments: Vec<check::Judgment>, prefix: Option<CheckedPrefix>) -> Self {
+    fn new(judgments: Vec<check::Judgment>, limit: Option<CheckLimit>) -> Self {
         Self {
             guarantees: judgments.into_iter().map(GuaranteeResult::from).collect(),
-            prefix,
+            limit,
         }
     }
 
@@ -189,6 +208,15 @@ impl Verdicts {
             && self.recording.config == current.config
     }
 
+    /// Returns the verdicts for the player's moment in case it can't be checked: the `latest` ones, with their limit.
+    pub fn unchecked(player: &Player, latest: Option<&Self>) -> Self {
+        let latest = latest.filter(|latest| latest.applies_to(player));
+        let mut results = latest.map(|latest| latest.results.clone()).unwrap_or_default();
+        let checked_until = latest.map_or(Time::ZERO, |latest| latest.at);
+        results.limit.get_or_insert(CheckLimit::new(checked_until, false));
+        Self::new(player, results)
+    }
+
     /// Replaces the results.
     #[must_use]
     pub fn with_results(self, results: CheckResults) -> Self {
@@ -265,16 +293,16 @@ impl IncrementalChecker {
             return results.clone();
         }
 
-        let prefix = self.replay_to(until);
+        let limit = self.replay_to(until);
         let run = CheckedRun::so_far(&self.runner);
         let budget = Budget {
             steps: Budget::LIVE.steps << retries.min(BUDGET_DOUBLINGS_MAX),
             ..Budget::LIVE
         };
-        let results = CheckResults::new(self.judge.judge(&run, budget), prefix);
+        let results = CheckResults::new(self.judge.judge(&run, budget), limit);
         // The run has reached `OPERATIONS_MAX`. Operations beyond that limit are never checked, so all further jobs for
         // this run can reuse these results.
-        if prefix.is_some() {
+        if limit.is_some() {
             self.final_results = Some(results.clone());
         }
         results
@@ -282,7 +310,7 @@ impl IncrementalChecker {
 
     /// Advances the replay to `until`, and returns `None`. If the history reaches [`OPERATIONS_MAX`] first, stops there
     /// and returns how much of the run was replayed.
-    fn replay_to(&mut self, until: Moment) -> Option<CheckedPrefix> {
+    fn replay_to(&mut self, until: Moment) -> Option<CheckLimit> {
         let runner = &mut self.runner;
         let is_full = |history: &History| history.operations().len() >= OPERATIONS_MAX;
         while !is_full(runner.history()) && runner.has_step_by(until) {
@@ -290,10 +318,7 @@ impl IncrementalChecker {
         }
 
         if is_full(runner.history()) {
-            return Some(CheckedPrefix {
-                operations: u32::try_from(runner.history().operations().len()).unwrap_or(u32::MAX),
-                seconds: u32::try_from(runner.now().as_us() / 1_000_000).unwrap_or(u32::MAX),
-            });
+            return Some(CheckLimit::new(runner.now(), true));
         }
         runner.advance_to(until, &mut ());
         None

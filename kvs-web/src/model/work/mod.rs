@@ -5,13 +5,15 @@
 
 pub mod check;
 pub mod explain;
+mod summary;
 
 use kvs_lesson::library::Library;
 use kvs_lesson::work::{Job, JobReport};
 use serde::{Deserialize, Serialize};
 
-pub use self::check::{CheckJob, CheckResults, CheckedPrefix, GuaranteeResult, IncrementalChecker, Verdicts};
+pub use self::check::{CheckJob, CheckLimit, CheckResults, GuaranteeResult, IncrementalChecker, Verdicts};
 pub use self::explain::ExplainJob;
+pub use self::summary::Summary;
 use crate::model::anomaly::AnomalyExplanation;
 
 /// A message from the main thread to a worker.

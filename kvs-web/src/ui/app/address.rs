@@ -3,11 +3,12 @@
 use std::rc::Rc;
 
 use gloo_timers::callback::Timeout;
+use kvs_sim::Recording;
 use yew::prelude::*;
 
 use crate::model::compare::{Runs, Side};
 use crate::model::start::Start;
-use crate::ui::address::{push_url, replace_url, set_title, update_address};
+use crate::ui::address::{current_url, push_url, replace_url, set_title, update_address};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;
 
@@ -43,27 +44,68 @@ impl Default for PageVisit {
 pub(super) struct AddressBar {
     /// The pending update of the URL. Dropping it cancels the update.
     timer: Option<Timeout>,
+    /// The run that is shown although the URL asks for another one. The URL stays until the user changes that run.
+    substitute: Option<Recording>,
+    /// Shows a warning to the user.
+    warn: Callback<AttrValue>,
 }
 
 impl AddressBar {
-    pub(super) fn new(player: &SharedPlayer) -> Self {
+    pub(super) fn new(player: &SharedPlayer, warn: Callback<AttrValue>) -> Self {
         player.runs(update_title);
-        Self { timer: None }
+        Self {
+            timer: None,
+            substitute: None,
+            warn,
+        }
+    }
+
+    /// Sets whether the URL must be preserved, because the page can't show the run that it asks for.
+    pub(super) fn preserve(&mut self, is_preserved: bool, player: &SharedPlayer) {
+        self.substitute = is_preserved.then(|| player.read(|player| player.recording().clone()));
+        if is_preserved {
+            self.timer = None;
+        }
     }
 
     /// Gives the current runs a history entry of their own, so that the browser's Back button leads to `old_link`.
     pub(super) fn add_entry(&mut self, old_link: &str, player: &SharedPlayer) {
         replace_url(&format!("#{old_link}"));
-        push_url(&format!("#{}", player.runs(Runs::link)));
+        push_url(&current_url());
+        write_link(player, &self.warn);
         self.sync(player);
     }
 
     pub(super) fn sync(&mut self, player: &SharedPlayer) {
         player.runs(update_title);
+        self.timer = None;
         // Keep the URL of a scene. It contains the scene's schedule, which a link to the run would lose.
-        let is_free_play = player.guided(|run| run.playthrough().is_none());
+        if player.guided(|run| run.playthrough().is_some()) {
+            return;
+        }
+        if let Some(substitute) = &self.substitute {
+            if player.read(|player| player.recording() == substitute) {
+                return;
+            }
+            // The browser's Back button leads to the preserved URL.
+            self.substitute = None;
+            push_url(&current_url());
+        }
+
         let player = player.clone();
-        self.timer = is_free_play.then(|| update_address(move || player.runs(Runs::link)));
+        let warn = self.warn.clone();
+        self.timer = Some(update_address(move || write_link(&player, &warn)));
+    }
+}
+
+/// Puts the link to the runs into the address bar. If that link wouldn't open, the last one that does stays there.
+fn write_link(player: &SharedPlayer, warn: &Callback<AttrValue>) {
+    match player.runs(Runs::checked_link) {
+        Ok(link) => replace_url(&format!("#{link}")),
+        Err(reason) => {
+            let warning = format!("A reload would lose the end of this run: {reason}. To save it, open Share.");
+            warn.emit(warning.into());
+        }
     }
 }
 

@@ -84,7 +84,6 @@ impl Drawer {
 #[derive(Default)]
 pub(super) struct Drawers {
     open: Vec<Drawer>,
-    scene_draft: embed::SharedDraft,
 }
 
 impl Drawers {
@@ -222,7 +221,7 @@ fn contents(parts: &Parts<'_>, drawer: Drawer) -> Html {
             }
         }
         Drawer::Share => html! { <share::SharePanel {player} /> },
-        Drawer::Embed => html! { <embed::EmbedDialog {player} draft={parts.drawers.scene_draft.clone()} {on_close} /> },
+        Drawer::Embed => html! { <embed::EmbedDialog {player} {on_close} /> },
         Drawer::Help => help::help(&config(), on_close),
     }
 }

@@ -166,7 +166,9 @@ impl Component for App {
         if let AppLocation::Page(visit) = location {
             notice = visit.error.clone();
             drawers.prepare_for(&visit.start);
-            address = Some(AddressBar::new(&player));
+            let mut bar = AddressBar::new(&player, ctx.link().callback(|warning| Msg::Notice(Some(warning))));
+            bar.preserve(visit.error.is_some(), &player);
+            address = Some(bar);
         }
 
         Self {
@@ -215,7 +217,9 @@ impl Component for App {
         };
         self.invalidate_all();
         self.turn_to(Side::First);
+        self.preserve_address(false);
         self.change_runs(ctx, |runs, _| runs.open(&visit.start));
+        self.preserve_address(visit.error.is_some());
         self.notice.clone_from(&visit.error);
         self.drawers.prepare_for(&visit.start);
         true
@@ -268,6 +272,11 @@ impl Component for App {
             focus::focus_on(&element);
         }
         self.player.guided(|run| self.solved.report_if_solved(ctx, run));
+
+        if let Some(warning) = self.player.runs_mut(Runs::take_link_warning) {
+            self.preserve_address(true);
+            ctx.link().send_message(Msg::Notice(Some(warning.into())));
+        }
     }
 }
 
@@ -570,6 +579,12 @@ impl App {
         }
     }
 
+    fn preserve_address(&mut self, is_preserved: bool) {
+        if let Some(address) = &mut self.address {
+            address.preserve(is_preserved, &self.player);
+        }
+    }
+
     fn update_animation(&mut self, ctx: &Context<Self>) {
         self.player.runs_mut(|runs| self.animation.update(ctx, runs));
     }
@@ -636,9 +651,10 @@ impl App {
         ctx: &Context<Self>,
         change: impl FnOnce(&mut Runs, Side) -> Result<Changes, CommandError>,
     ) {
-        let old_link = self.player.runs(Runs::link);
+        let old_link = self.player.runs(Runs::checked_link);
         self.change_runs(ctx, change);
         if !self.has_scene()
+            && let Ok(old_link) = old_link
             && let Some(address) = &mut self.address
             && self.player.runs(Runs::link) != old_link
         {

@@ -71,15 +71,23 @@ fn check_if_needed(player: &Player, latest: &LatestVerdicts, shared: &Rc<RefCell
 
     if let Some(results) = checker.check_if_short(player) {
         latest.set(Some(Rc::new(Verdicts::new(player, results))));
-    } else if checker.may_send_job(player) {
+        return;
+    }
+
+    let is_refused = |checker: &BackgroundChecker| checker.refused.as_ref().is_some_and(|run| run.applies_to(player));
+    if !is_refused(&checker) && checker.may_send_job(player) {
         // The checker owns the worker, which owns the callback. A strong reference would form a cycle.
         let weak = Rc::downgrade(shared);
-        let latest = latest.clone();
-        checker.send_job(player, move |report| {
+        let on_report = latest.clone();
+        checker.send_job(player, Verdicts::unchecked(player, latest.as_deref()), move |report| {
             if let Some(checker) = weak.upgrade() {
-                checker.borrow_mut().on_report(report, &latest);
+                checker.borrow_mut().on_report(report, &on_report);
             }
         });
+    }
+    // Earlier verdicts must not pass for those of a run that is no longer checked.
+    if is_refused(&checker) && **latest != checker.refused {
+        latest.set(checker.refused.clone());
     }
 }
 
@@ -89,10 +97,10 @@ struct BackgroundChecker {
     /// The judge for short runs, and the configuration that it was created for.
     judge: Option<(ClusterConfig, Judge)>,
     worker: Option<Worker>,
-    /// Identifies the run and moment that the worker is checking. Its results are filled in when the worker answers.
+    /// The run and moment that the worker is checking, with the results that apply if it fails.
     pending: Option<Verdicts>,
     /// The run that the worker failed to check, for example because it is too long to encode. It isn't sent again.
-    refused: Option<Verdicts>,
+    refused: Option<Rc<Verdicts>>,
     /// When the worker last answered, in milliseconds since the page was loaded.
     answered_ms: Option<f64>,
     /// How many times the check of the current moment has been retried.
@@ -113,14 +121,11 @@ impl BackgroundChecker {
         let has_just_answered = self
             .answered_ms
             .is_some_and(|answered_ms| elapsed_ms() - answered_ms < PAUSE_MS);
-        let is_too_soon = player.is_playing() && has_just_answered;
-        let was_refused = self.refused.as_ref().is_some_and(|refused| refused.applies_to(player));
-        !is_too_soon && !was_refused
+        !(player.is_playing() && has_just_answered)
     }
 
     /// Asks the worker to check the player's current moment. `on_report` is only used if a new worker has to start.
-    fn send_job(&mut self, player: &Player, on_report: impl Fn(WorkerReport) + 'static) {
-        let pending = Verdicts::new(player, CheckResults::default());
+    fn send_job(&mut self, player: &Player, pending: Verdicts, on_report: impl Fn(WorkerReport) + 'static) {
         let moment = player.world().moment();
         let run = share::encode(pending.recording(), moment.time);
         let job = WorkerJob::Check(CheckJob {
@@ -145,7 +150,7 @@ impl BackgroundChecker {
             self.pending = Some(pending);
             self.refused = None;
         } else {
-            self.refused = Some(pending);
+            self.refused = Some(Rc::new(pending));
         }
     }
 
@@ -153,7 +158,11 @@ impl BackgroundChecker {
         self.answered_ms = Some(elapsed_ms());
         match (report, self.pending.take()) {
             (WorkerReport::Checked(results), Some(pending)) => latest.set(Some(Rc::new(pending.with_results(results)))),
-            (_, pending) => self.refused = pending,
+            (_, Some(pending)) => {
+                self.refused = Some(Rc::new(pending));
+                latest.set(self.refused.clone());
+            }
+            (_, None) => {}
         }
     }
 }

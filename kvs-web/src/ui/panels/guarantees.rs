@@ -13,7 +13,7 @@ use yew::prelude::*;
 
 use super::term::term;
 use super::time_controls::clock;
-use crate::model::work::{CheckResults, CheckedPrefix, GuaranteeResult, Verdicts};
+use crate::model::work::{CheckLimit, CheckResults, GuaranteeResult, Verdicts};
 use crate::model::zoo::guarantees::{AvailabilityClaim, availability};
 use crate::ui::shared_player::SharedPlayer;
 
@@ -43,14 +43,11 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
     let no_results = CheckResults::default();
     let results = current.as_ref().map_or(&no_results, |verdicts| &verdicts.results);
     let (claimed, others): (Vec<_>, Vec<_>) = results.guarantees.iter().partition(|result| result.is_claimed);
-    let row = |result: &&GuaranteeResult| row(result, &props.on_point);
+    let row = |result: &&GuaranteeResult| row(result, results.limit, &props.on_point);
 
-    let note = match (&current, results.prefix) {
+    let note = match (&current, results.limit) {
         (None, _) => Some("Checking this run…".to_owned()),
-        (Some(_), Some(CheckedPrefix { operations, seconds })) => Some(format!(
-            "Checked: the first {operations} operations, up to {seconds} s. After that, only wrong answers and lost \
-             writes are found."
-        )),
+        (Some(_), Some(limit)) => Some(limit.describe()),
         (Some(verdicts), None) if verdicts.at < now => Some(format!("As of {}.", clock(verdicts.at))),
         (Some(_), None) => None,
     };
@@ -77,7 +74,7 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
     }
 }
 
-fn row(result: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
+fn row(result: &GuaranteeResult, limit: Option<CheckLimit>, on_point: &Callback<Vec<usize>>) -> Html {
     let GuaranteeResult {
         guarantee,
         title,
@@ -88,11 +85,12 @@ fn row(result: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
         ..
     } = result;
     // A violation is only a breach if the store claims the guarantee, and no fault has voided that claim.
-    let (class, icon, verdict) = match holds {
-        Some(true) => ("holds", "✓", "holds so far"),
-        Some(false) if result.is_breach() => ("breach", "✕", "broken"),
-        Some(false) => ("broken", "✕", "does not hold"),
-        None => ("undecided", "…", "not decided"),
+    let (class, icon, verdict) = match (holds, limit) {
+        (Some(true), None) => ("holds", "✓", "holds so far".into()),
+        (Some(true), Some(limit)) => ("undecided", "–", format!("held up to {} s", limit.seconds)),
+        (Some(false), _) if result.is_breach() => ("breach", "✕", "broken".into()),
+        (Some(false), _) => ("broken", "✕", "does not hold".into()),
+        (None, _) => ("undecided", "…", "not decided".into()),
     };
     let proof: Vec<usize> = operations.iter().map(|number| *number as usize).collect();
 
@@ -116,9 +114,11 @@ fn row(result: &GuaranteeResult, on_point: &Callback<Vec<usize>>) -> Html {
 
 fn availability_row(AvailabilityClaim { title, meaning }: AvailabilityClaim) -> Html {
     html! {
-        <li class="holds">
-            <span class="sign" aria-hidden="true">{ "✓" }</span>
-            <span class="what">{ term(html! { <b>{ title }</b> }, meaning) }</span>
+        <li>
+            <span class="sign" aria-hidden="true">{ "–" }</span>
+            <span class="what">
+                { term(html! { <><b>{ title }</b>{ " " }<small>{ "not checked" }</small></> }, meaning) }
+            </span>
         </li>
     }
 }

@@ -4,31 +4,28 @@
 //! same `preview`, with the buttons that copy the result.
 
 mod preview;
+mod saved_draft;
 mod steps;
 
-use std::cell::RefCell;
 use std::rc::Rc;
 
+use yew::functional::UseForceUpdateHandle;
 use yew::prelude::*;
 
 use self::preview::ScenePreview;
+use self::saved_draft::SavedDraft;
 use super::clipboard::use_clipboard;
 use super::dialog::Dialog;
-use super::input::bind;
+use super::field_value;
+use super::share::offer_file;
 use crate::model::compare::{Runs, Side};
 use crate::model::guide::GuidedPlayer;
-use crate::model::scene_draft::SceneDraft;
 use crate::model::snippet;
-use crate::ui::saved::use_draft;
 use crate::ui::shared_player::SharedPlayer;
-
-/// The author's draft. It outlives the dialog, so that the author can play on without losing any captions.
-pub type SharedDraft = Rc<RefCell<Option<SceneDraft>>>;
 
 #[derive(Properties, PartialEq)]
 pub struct EmbedDialogProps {
     pub player: SharedPlayer,
-    pub draft: SharedDraft,
     pub on_close: Callback<()>,
 }
 
@@ -51,33 +48,24 @@ impl Tab {
 
 /// Shows the tabs, and the editor and the preview of the chosen one.
 #[component]
-pub fn EmbedDialog(
-    EmbedDialogProps {
-        player,
-        draft,
-        on_close,
-    }: &EmbedDialogProps,
-) -> Html {
+pub fn EmbedDialog(EmbedDialogProps { player, on_close }: &EmbedDialogProps) -> Html {
     let is_comparison = player.runs(Runs::is_comparison);
     let tab = use_state(|| if is_comparison { Tab::Zoo } else { Tab::Steps });
-    let own_text = use_draft("schedule");
     let redraw = use_force_update();
-    use_memo(player.guided(GuidedPlayer::recording_so_far), |_| {
-        if !is_comparison {
-            update_draft(draft, player);
-        }
+    let draft = use_memo(player.guided(GuidedPlayer::recording_so_far), |_| {
+        player.guided(|run| SavedDraft::open((!is_comparison).then_some(run)))
     });
 
-    let run_as_text = match &*draft.borrow() {
+    let run_as_text = match &*draft.scene.borrow() {
         Some(draft) => draft.text(),
         None => player.guided(|run| run.schedule().to_string()),
     };
     let contents = match *tab {
         Tab::Steps => html! { <>
-            { steps::editor(draft, redraw) }
+            { steps::editor(&draft, redraw) }
             <ScenePreview text={run_as_text} />
         </> },
-        Tab::Text => text_editor(&own_text, run_as_text),
+        Tab::Text => text_editor(&draft, &redraw, run_as_text),
         Tab::Zoo => html! { <ZooTag player={player.clone()} /> },
     };
 
@@ -95,28 +83,39 @@ pub fn EmbedDialog(
     }
 }
 
-fn update_draft(draft: &SharedDraft, player: &SharedPlayer) {
-    let mut current = player.guided(SceneDraft::new);
-    if let Some((current, earlier)) = current.as_mut().zip(draft.take()) {
-        current.continue_from(&earlier);
+/// Says if the author's work can't be saved or read.
+fn storage_warning(draft: &SavedDraft) -> Html {
+    html! {
+        <div role="status">
+            if let Some(warning) = draft.warning() { <p class="trouble" data-testid="draft-warning">{ warning }</p> }
+        </div>
     }
-    draft.replace(current);
 }
 
 /// Shows the author's own text, or the run's until the author changes it.
-fn text_editor(own_text: &UseStateHandle<String>, run_as_text: String) -> Html {
-    let is_edited = !own_text.is_empty();
-    let text = if is_edited { (**own_text).clone() } else { run_as_text };
-    let setter = own_text.setter();
+fn text_editor(draft: &Rc<SavedDraft>, redraw: &UseForceUpdateHandle, run_as_text: String) -> Html {
+    let own_text = SavedDraft::own_text();
+    let is_edited = own_text.is_some();
+    let text = own_text.unwrap_or(run_as_text);
+    let set_text = Callback::from({
+        let draft = draft.clone();
+        let redraw = redraw.clone();
+        move |text: String| {
+            draft.set_own_text(&text);
+            redraw.force_update();
+        }
+    });
+    let oninput = set_text.reform(|event: InputEvent| field_value(&event));
     html! { <>
         <div>
+            { storage_warning(draft) }
             <p class="hint">
                 { "Here you can also add questions and tasks. " }
                 <a href="book/reference/schedules.html" target="_blank">{ "All statements" }</a>
             </p>
             <textarea data-testid="schedule-input" aria-label="The scene" autocapitalize="off" spellcheck="false"
-                rows="18" wrap="off" value={text.clone()} oninput={bind(own_text)} />
-            <button disabled={!is_edited} onclick={move |_| setter.set(String::new())}>
+                rows="18" wrap="off" value={text.clone()} {oninput} />
+            <button disabled={!is_edited} onclick={set_text.reform(|_| String::new())}>
                 { "Discard my text, and start from this run" }
             </button>
         </div>
@@ -136,9 +135,13 @@ fn ZooTag(ZooTagProps { player }: &ZooTagProps) -> Html {
     let tag = player.runs(|runs| {
         let run = runs.side(Side::First);
         // The store's name alone stands for its opening.
-        let link = (runs.is_comparison() || !run.is_opening()).then(|| runs.link());
-        snippet::zoo(run.player.config().name(), link.as_deref())
+        let link = (runs.is_comparison() || !run.is_opening()).then(|| runs.checked_link());
+        Ok(snippet::zoo(run.player.config().name(), link.transpose()?.as_deref()))
     });
+    let tag = match tag {
+        Ok(tag) => tag,
+        Err(reason) => return offer_file(player, reason),
+    };
     let copy_tag = copy.reform({
         let tag = tag.clone();
         move |_: MouseEvent| (tag.clone(), "Tag copied.")

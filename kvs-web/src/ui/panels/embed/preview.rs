@@ -19,30 +19,46 @@ pub struct ScenePreviewProps {
     pub text: String,
 }
 
-/// Checks a scene as the build of a book does, and shows its pictures or its first mistake.
+/// Checks a scene as the build of a book does, and shows its pictures or its first mistake. A scene with a
+/// mistake can't be copied.
 #[component]
 pub fn ScenePreview(ScenePreviewProps { text }: &ScenePreviewProps) -> Html {
     // The last valid picture stays visible while the text has a mistake.
     let svg = use_state(|| None::<String>);
     let mistake = use_state(|| None::<String>);
-    use_effect_with(text.clone(), {
+    let check: Callback<String, bool> = Callback::from({
         let svg = svg.setter();
         let mistake = mistake.setter();
+        move |text: String| {
+            let drawn = scene_draft::preview(&text, library());
+            mistake.set(drawn.as_ref().err().map(ToString::to_string));
+            drawn.map(|picture| svg.set(Some(picture))).is_ok()
+        }
+    });
+    use_effect_with(text.clone(), {
+        let check = check.clone();
         move |text: &String| {
             let text = text.clone();
             let timer = Timeout::new(DRAW_AFTER_MS, move || {
-                let drawn = scene_draft::preview(&text, library());
-                mistake.set(drawn.as_ref().err().map(ToString::to_string));
-                if let Ok(picture) = drawn {
-                    svg.set(Some(picture));
-                }
+                check.emit(text);
             });
             move || drop(timer)
         }
     });
 
     let (copy_status, copy_text) = use_clipboard();
-    let copy = |text: String, confirmation| copy_text.reform(move |_: MouseEvent| (text.clone(), confirmation));
+    let copy = |snippet: String, confirmation| {
+        let check = check.clone();
+        let copy_text = copy_text.clone();
+        let text = text.clone();
+        // The click may come before the preview has seen the latest keystroke.
+        Callback::from(move |_: MouseEvent| {
+            if check.emit(text.clone()) {
+                copy_text.emit((snippet.clone(), confirmation));
+            }
+        })
+    };
+    let disabled = mistake.is_some();
     let fragment = encode_schedule(text);
     let copy_block = copy(
         snippet::block(text),
@@ -60,9 +76,11 @@ pub fn ScenePreview(ScenePreviewProps { text }: &ScenePreviewProps) -> Html {
     html! {
         <div class="preview">
             <div class="verbs small">
-                <button class="primary" data-testid="copy-block" onclick={copy_block}>{ "Copy as Markdown" }</button>
-                <button data-testid="copy-element" onclick={copy_tag}>{ "Copy as HTML" }</button>
-                <button data-testid="copy-frame" onclick={copy_frame}>{ "Copy an iframe" }</button>
+                <button class="primary" data-testid="copy-block" {disabled} onclick={copy_block}>
+                    { "Copy as Markdown" }
+                </button>
+                <button data-testid="copy-element" {disabled} onclick={copy_tag}>{ "Copy as HTML" }</button>
+                <button data-testid="copy-frame" {disabled} onclick={copy_frame}>{ "Copy an iframe" }</button>
                 <a class="button" data-testid="play-scene" href={format!("#{fragment}")} target="_blank">
                     { "Play it ↗" }
                 </a>
@@ -75,7 +93,7 @@ pub fn ScenePreview(ScenePreviewProps { text }: &ScenePreviewProps) -> Html {
             if let Some(svg) = (*svg).clone() {
                 <img class={mistake.is_some().then_some("stale")} src={svg_data_url(&svg)} data-testid="scene-picture"
                     alt="The pictures of the scene" />
-                <div class="verbs small">{ save_picture_buttons(svg) }</div>
+                if !disabled { <div class="verbs small">{ save_picture_buttons(svg) }</div> }
             }
         </div>
     }

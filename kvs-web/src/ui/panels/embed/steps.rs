@@ -1,43 +1,59 @@
 //! The form in which an author captions the steps of a scene, and chooses where it starts and what it shows.
 
+use std::rc::Rc;
+
 use kvs_process::store::Figure;
-use kvs_sim::schedule::{CodeChoice, PROSE_CHARS_MAX};
+use kvs_sim::schedule::CodeChoice;
 use kvs_sim::storyboard::StoryboardStep;
 use yew::functional::UseForceUpdateHandle;
 use yew::prelude::*;
 
-use super::SharedDraft;
+use super::saved_draft::SavedDraft;
+use super::storage_warning;
 use crate::model::scene_draft::SceneDraft;
 use crate::ui::panels::field_value;
 
 /// Follows the name or the title of a figure in a choice without the stage.
 const ALONE: &str = " alone";
 
-pub(super) fn editor(shared: &SharedDraft, redraw: UseForceUpdateHandle) -> Html {
+pub(super) fn editor(saved: &Rc<SavedDraft>, redraw: UseForceUpdateHandle) -> Html {
     let form = Form {
-        draft: shared.clone(),
+        draft: saved.clone(),
         redraw,
     };
-    match &*shared.borrow() {
-        None => html! { <p>{ "This run is long, so you can only edit it as text." }</p> },
-        Some(draft) if draft.storyboard.steps.is_empty() => {
-            html! { <p>{ "Send a request or cause a fault first. Each becomes a step of your scene." }</p> }
-        }
-        Some(draft) => html! {
-            <div>
-                { form.header_fields(draft) }
-                <p class="hint">{ "Edit the captions. Clear one to join its step to the previous one." }</p>
-                <ol class="steps">
-                    { for draft.storyboard.steps.iter().enumerate().map(|(index, step)| form.step(draft, index, step)) }
-                </ol>
-            </div>
-        },
+    let contents = match &*saved.scene.borrow() {
+        None => html! { <>
+            <p>{ "This run is long, so you can only edit it as text." }</p>
+            { kept_words(&SavedDraft::edits().texts(), None) }
+        </> },
+        Some(draft) => html! { <>
+            { form.steps(draft) }
+            { kept_words(&draft.unused_captions(), Some(form.edit(|draft, _| draft.discard_unused_captions()))) }
+        </> },
+    };
+    html! { <div>{ storage_warning(saved) }{ contents }</div> }
+}
+
+/// Lists what the author has written for steps that the scene doesn't have.
+fn kept_words(texts: &[&str], on_discard: Option<Callback<MouseEvent>>) -> Html {
+    if texts.is_empty() {
+        return Html::default();
+    }
+    html! {
+        <section class="kept-words" data-testid="kept-words">
+            <h3>{ "Your words for other steps" }</h3>
+            <p class="hint">{ "They aren't in this scene. Each returns when its step does." }</p>
+            <ul>{ for texts.iter().map(|text| html! { <li>{ *text }</li> }) }</ul>
+            if let Some(onclick) = on_discard {
+                <div class="verbs small"><button {onclick}>{ "Discard these words" }</button></div>
+            }
+        </section>
     }
 }
 
 #[derive(Clone)]
 struct Form {
-    draft: SharedDraft,
+    draft: Rc<SavedDraft>,
     redraw: UseForceUpdateHandle,
 }
 
@@ -46,17 +62,29 @@ impl Form {
     fn edit<E: AsRef<Event>>(&self, change: impl Fn(&mut SceneDraft, String) + 'static) -> Callback<E> {
         let form = self.clone();
         Callback::from(move |event: E| {
-            if let Some(draft) = form.draft.borrow_mut().as_mut() {
-                change(draft, field_value(event.as_ref()));
-            }
+            form.draft
+                .edit_scene(|draft| change(draft, field_value(event.as_ref())));
             form.redraw.force_update();
         })
     }
 
+    fn steps(&self, draft: &SceneDraft) -> Html {
+        if draft.storyboard.steps.is_empty() {
+            return html! { <p>{ "Send a request or cause a fault first. Each becomes a step of your scene." }</p> };
+        }
+        html! { <>
+            { self.header_fields(draft) }
+            <p class="hint">{ "Edit the captions. Clear one to join its step to the previous one." }</p>
+            <ol class="steps">
+                { for draft.storyboard.steps.iter().enumerate().map(|(index, step)| self.step(draft, index, step)) }
+            </ol>
+        </> }
+    }
+
     fn header_fields(&self, draft: &SceneDraft) -> Html {
         let header = &draft.header;
-        let on_title = self.edit(|draft, title| draft.header.title = Some(title).filter(|title| !title.is_empty()));
-        let on_path = self.edit(|draft, _| draft.header.shows_path = !draft.header.shows_path);
+        let on_title = self.edit(SceneDraft::set_title);
+        let on_path = self.edit(|draft, _| draft.toggle_path());
         html! { <>
             <div class="fields">
                 <label>{ "Title, for screen readers" }
@@ -113,22 +141,22 @@ impl Form {
         let options: Html = options.collect();
         let onchange = self.edit(move |draft, chosen| {
             let choice = choices.iter().find(|(_, label)| *label == chosen);
-            draft.header.code = choice.and_then(|(choice, _)| choice.clone());
+            draft.choose_code(choice.and_then(|(choice, _)| choice.clone()));
         });
         html! { <label>{ "Code" }<select data-testid="scene-code" {onchange}>{ options }</select></label> }
     }
 
     fn step(&self, draft: &SceneDraft, index: usize, step: &StoryboardStep) -> Html {
         let on_start = self.edit(move |draft, _| draft.start_at(index));
-        let on_caption = self.edit(move |draft, caption| draft.storyboard.steps[index].caption = caption);
-        let on_introduction = self.edit(|draft, caption| draft.introduction = caption);
+        let on_caption = self.edit(move |draft, caption| draft.set_caption(index, caption));
+        let on_introduction = self.edit(SceneDraft::set_introduction);
         let names = draft.storyboard.names();
         let statements: Vec<String> = step.statements.iter().map(|statement| statement.text(&names)).collect();
         html! {
             <li>
                 if index == draft.first_step {
                     <textarea aria-label="The caption before the first step" rows="1"
-                        maxlength={PROSE_CHARS_MAX.to_string()} value={draft.introduction.clone()}
+                        value={draft.introduction.clone()}
                         oninput={on_introduction} />
                 }
                 <code>{ statements.join("; ") }</code>
@@ -138,8 +166,7 @@ impl Form {
                 </label>
                 if index >= draft.first_step {
                     <textarea data-testid="step-caption" aria-label={format!("The caption for {}", statements[0])}
-                        rows="3" maxlength={PROSE_CHARS_MAX.to_string()} value={step.caption.clone()}
-                        oninput={on_caption} />
+                        rows="3" value={step.caption.clone()} oninput={on_caption} />
                 }
             </li>
         }

@@ -34,12 +34,16 @@ pub(super) fn data_table(player: &Player, on_select: &Callback<Selection>) -> Ht
     } else {
         "Data on each replica"
     };
-    let verb = if all_agree { "agree" } else { "disagree" };
+    let verdict = match (all_agree, more) {
+        (true, 0) => "they agree".into(),
+        (true, _) => format!("they agree on the first {ROWS_MAX} keys"),
+        (false, _) => "they disagree".into(),
+    };
 
     html! {
         <div class="table-place">
             <table class="holdings" data-testid="holdings" data-agree={all_agree.to_string()}>
-                <caption>{ format!("{subject}: they {verb}.") }</caption>
+                <caption>{ format!("{subject}: {verdict}.") }</caption>
                 <thead><tr>
                     <th scope="col">{ "key" }</th>
                     { for columns.iter().map(|column| column.header(on_select)) }

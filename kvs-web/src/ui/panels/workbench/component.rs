@@ -136,7 +136,7 @@ impl PanelState {
         };
 
         let store = scene.config().name();
-        let saved_work = SavedWork::new(store, &chapter.rules[chapter.open].name);
+        let saved_work = SavedWork::new(scene, &chapter.rules[chapter.open].name);
         let attack_titles = schedules_of(store, scenes, library().catalog())
             .filter_map(|schedule| schedule.header.title)
             .collect();

@@ -50,7 +50,7 @@ use gloo_timers::callback::Timeout;
 use kvs_lesson::playthrough::Success;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::live::LiveMode;
-use kvs_lesson::workbench::{TextOrigin, Workbench, scene_slug};
+use kvs_lesson::workbench::{TextOrigin, Workbench, scene_name};
 use kvs_sim::moves::Move;
 use yew::html::Scope;
 use yew::prelude::*;
@@ -61,7 +61,6 @@ use self::message::Msg;
 use self::rules::RULE_EVENT;
 use self::saved_work::SavedWork;
 use self::tools::CodeTools;
-use crate::ui::library;
 
 #[derive(Clone, PartialEq, Properties)]
 pub struct WorkbenchProps {
@@ -144,7 +143,7 @@ impl WorkbenchPanel {
         let link = ctx.link().clone();
         let scene = ctx.props().scene.clone();
 
-        let saved_work = SavedWork::new(library().written_name(scene.config()), &scene_slug(&scene));
+        let saved_work = SavedWork::new(&scene, &scene_name(&scene));
         if let Some(answer) = saved_work.latest_first().first() {
             let draft = bench.exercise().with_answer(answer);
             if draft != bench.exercise().start {
@@ -175,8 +174,11 @@ impl WorkbenchPanel {
             WorkbenchTab::Code
         };
 
+        let mut tools = CodeTools::new(store, link.callback(Msg::Tool));
+        tools.notice = saved_work.warning();
+
         Self {
-            tools: CodeTools::new(store, link.callback(Msg::Tool)),
+            tools,
             is_loading_chapter: scene.header.chapter_role.is_some(),
             tab,
             link,

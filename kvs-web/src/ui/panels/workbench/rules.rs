@@ -27,7 +27,7 @@ pub(super) struct PreviousAnswer(Option<Answer>);
 
 /// Returns `chapter` with the reader's saved answer filled in for each exercise that has one.
 pub(super) fn with_kept_rules(chapter: Chapter, scene: &Scene) -> Chapter {
-    chapter.with_answers(|rule| kept_rule(scene.config().name(), &rule.name))
+    chapter.with_answers(|rule| kept_rule(scene, &rule.name))
 }
 
 impl WorkbenchPanel {
@@ -105,7 +105,7 @@ impl WorkbenchPanel {
         let Some(old) = self.replace_bench(chapter) else {
             return;
         };
-        self.saved_work = SavedWork::new(self.scene.config().name(), &self.bench.chapter().rules[index].name);
+        self.saved_work = SavedWork::new(&self.scene, &self.bench.chapter().rules[index].name);
         self.tab = WorkbenchTab::Code;
 
         // Carry the old test over, so that the reader still sees the failing run that points to this rule, or the
@@ -179,7 +179,7 @@ impl WorkbenchPanel {
     /// Saves `answer` for the exercise that is open in the editor, and notifies the other workbenches. `None` goes back
     /// to the book's version. Returns the answer that was replaced.
     pub(super) fn keep_rule(&mut self, answer: Option<Answer>) -> PreviousAnswer {
-        let is_saved = self.saved_work.save_rule(answer.clone());
+        let is_saved = self.saved_work.save_rule(answer.as_ref());
         if !is_saved {
             self.tools.notice = Some("This browser can't save your rules. They carry over only on this page.".into());
         }

@@ -5,7 +5,7 @@
 
 use std::cell::RefCell;
 
-use js_sys::{Date, Object};
+use js_sys::Date;
 use kvs_lesson::workshop::{BrowserStorage, FileOrigin, OpenFile, SavedFile, SavedFiles, WorkshopFile, templates};
 use wasm_bindgen::JsValue;
 use yew::prelude::*;
@@ -17,7 +17,7 @@ use crate::ui::panels::file::{download, on_file_picked, read_text};
 use crate::ui::panels::menu::menu;
 use crate::ui::panels::workbench::widgets::{ShareButton, button, download_crate};
 use crate::ui::panels::{field_value, open_list};
-use crate::ui::saved::local_storage;
+use crate::ui::saved::Area;
 
 /// An imported file that is larger than this is rejected without being read.
 const IMPORT_BYTES_MAX: f64 = 1e6;
@@ -36,21 +36,17 @@ struct LocalStorage;
 
 impl BrowserStorage for LocalStorage {
     fn keys(&self) -> Vec<String> {
-        let Some(storage) = local_storage() else {
-            return Vec::new();
-        };
-        Object::keys(&storage)
-            .iter()
-            .filter_map(|key| key.as_string())
-            .collect()
+        Area::Local.keys()
     }
 
     fn get(&self, key: &str) -> Option<String> {
-        local_storage()?.get_item(key).ok()?
+        Area::Local.get(key)
     }
 
     fn set(&self, key: &str, value: Option<&str>) -> bool {
-        let Some(storage) = local_storage() else { return false };
+        let Some(storage) = Area::Local.storage() else {
+            return false;
+        };
         match value {
             Some(value) => storage.set_item(key, value).is_ok(),
             None => storage.remove_item(key).is_ok(),

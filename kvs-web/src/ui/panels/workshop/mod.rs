@@ -166,7 +166,10 @@ impl Workshop {
     /// Opens the file that `address` refers to. If that fails, the current file stays open, and a notice says why.
     fn open_address(&mut self, address: &str) {
         match with_saved_files(|saved| saved.open(address)) {
-            Ok(open) => self.open_file(open),
+            Ok(open) => {
+                self.open_file(open);
+                self.tools.notice = with_saved_files(|saved| saved.problem()).map(|problem| problem.to_string());
+            }
             Err(error) => {
                 self.open_file(self.open.clone());
                 self.tools.notice = Some(error.to_string());

@@ -1,75 +1,70 @@
 //! Encodes runs, schedules and a reader's work as text that fits into the fragment of a URL.
 //!
-//! A link to a run looks like `replicated?v=1&seed=42&replicas=5&at=1.25s&run=…&sum=…`. The store, its options, the
+//! A link to a run looks like `replicated?v=2&seed=42&replicas=5&at=1.25s&run=…&sum=…`. The store, its options, the
 //! seed and the time are readable, so a simple link can be written by hand. The other parts are:
 //!
 //! - `run`: the inputs, serialized with postcard, deflated if that is shorter, and encoded in base64url.
-//! - `back`, `figure` and `hide`: the [`Presentation`].
+//! - `back`, `figure`, `hide` and `fingerprint`: the [`Presentation`].
 //! - `sum`: a checksum of everything before it, so that a damaged link is rejected instead of showing another run.
 //!
 //! Links are untrusted input, so every decoder limits the size of its result.
 
+mod inputs;
+mod payload;
+
+use std::borrow::Cow;
 use std::fmt::Write;
 
-use base64ct::{Base64UrlUnpadded, Encoding};
+use kvs_player::Fingerprint;
 use kvs_process::options::parse_span;
 use kvs_process::store::{Catalog, DistinctOptions, Figure, GivenNames, OptionError};
-use kvs_process::time::{Span, Time};
-use kvs_sim::world::Moment;
-use kvs_sim::{Input, Recording, Sim};
-use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
-use xxhash_rust::xxh64::xxh64;
+use kvs_process::time::Time;
+use kvs_sim::{Recording, Sim};
+use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
-/// The version of the link format.
-const VERSION: &str = "1";
+pub use self::inputs::{AT_MAX, Oversize, check_size};
+use self::payload::{CHECKSUM_CHARS, checksum};
+pub use self::payload::{Unreadable, decode_data, encode_data};
+
+/// The version of the format of links to runs. Version 1 is the same, without `fingerprint`.
+pub const VERSION: u32 = 2;
 /// The longest link accepted, in bytes.
 pub const LENGTH_MAX: usize = 750_000;
-/// The most bytes that a reader's work may decompress to. The editor's own limit is lower.
-const DATA_MAX: usize = 200_000;
-/// The most bytes that the inputs may decompress to.
-const UNPACKED_MAX: usize = 500_000;
 /// The longest schedule in a link, in bytes.
 const SCHEDULE_MAX: usize = 1_000_000;
-/// The most inputs in a link.
-const INPUTS_MAX: usize = 5_000;
-/// The most connections between nodes that one input may change. An input can't be spread over several frames.
-const CONNECTIONS_MAX: u64 = 20_000;
 /// The most names after `hide`.
 const HIDDEN_MAX: usize = 100;
-/// The latest instant a link may point to.
-pub const AT_MAX: Time = Time::from_us(24 * 3_600 * 1_000_000);
+
+/// The characters that end a sentence around a link, and never a link itself.
+pub const TRAILING_PUNCTUATION: [char; 5] = ['.', ',', ';', ')', '>'];
 
 /// The seed of a link that doesn't specify one.
 const DEFAULT_SEED: u64 = 1;
 /// How many characters of an unknown store's name an error message quotes.
 const QUOTED_STORE_MAX: usize = 30;
-/// How many characters of an unknown version an error message quotes.
-const QUOTED_VERSION_MAX: usize = 20;
-
-const CHECKSUM_BYTES: usize = 3;
-/// The length of a checksum in base64.
-const CHECKSUM_CHARS: usize = 4;
-
-/// The first byte of a payload that is stored uncompressed.
-const PLAIN: u8 = 0;
-/// The first byte of a compressed payload.
-const DEFLATED: u8 = 1;
-/// The strongest compression that `miniz_oxide` offers.
-const COMPRESSION_LEVEL: u8 = 10;
+/// The characters that would end a value, or that a browser would escape, which would change the checksum.
+const ESCAPED: &AsciiSet = &CONTROLS
+    .add(b'%')
+    .add(b'&')
+    .add(b'#')
+    .add(b' ')
+    .add(b'"')
+    .add(b'<')
+    .add(b'>')
+    .add(b'`');
 
 /// Why a link was rejected.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ShareError {
-    /// The link is too long, or has too many inputs.
+    /// The link, or what it unpacks to, is too long.
     #[error("This link is too long. Here is a new run instead.")]
     TooLong,
     /// A part is missing, or the checksum doesn't match.
     #[error("This link is damaged: a part of it is missing or changed. Here is a new run instead.")]
     Damaged,
-    /// The link has another format version.
-    #[error("This link was made by another version of the playground ({0}). Here is a new run instead.")]
-    Version(String),
+    /// The link has a later version of the format.
+    #[error("This link was made by a later version of the playground. Here is a new run instead.")]
+    LaterVersion,
     /// The store is unknown.
     #[error("This link names an unknown store ({0}). Here is a new run instead.")]
     UnknownStore(String),
@@ -79,20 +74,27 @@ pub enum ShareError {
     /// The seed or the time is invalid.
     #[error("The part `{0}` of this link is invalid. Here is a new run instead.")]
     BadPart(&'static str),
-    /// The run lasts longer than 24 hours of simulated time.
-    #[error("This link leads to {0}, and a run in a link lasts at most {AT_MAX}. Here is a new run instead.")]
-    TooFar(Time),
+    /// The run exceeds a limit.
+    #[error("The run in this link is too long: {0}. Here is a new run instead.")]
+    Oversize(#[from] Oversize),
     /// An input uses a node or message that doesn't exist.
     #[error(
         "This link can't be replayed: step {0} uses a node or message that doesn't exist. Here is a new run instead."
     )]
     BadInput(usize),
-    /// An input cuts, heals or changes too many connections between nodes.
-    #[error("Step {0} of this link changes more than {CONNECTIONS_MAX} connections. Here is a new run instead.")]
-    TooManyConnections(usize),
 }
 
-/// The parts of a link that say how its run is shown.
+impl From<Unreadable> for ShareError {
+    fn from(reason: Unreadable) -> Self {
+        match reason {
+            Unreadable::Damaged => Self::Damaged,
+            Unreadable::TooLong => Self::TooLong,
+            Unreadable::LaterVersion => Self::LaterVersion,
+        }
+    }
+}
+
+/// The parts of a link that say how its run is shown, and what its sender has seen.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Presentation {
     /// How many of the events and inputs at the link's time are left unplayed. With `back=2`, the run stops before the
@@ -102,18 +104,25 @@ pub struct Presentation {
     pub figure: Option<Figure>,
     /// `hide=Bob,Heartbeat`: the nodes and kinds of messages that the pictures leave out.
     pub hidden: Vec<String>,
+    /// How the run had gone by the end of the link's instant, when the link was made.
+    pub fingerprint: Option<Fingerprint>,
 }
 
 impl Presentation {
-    /// Parses the `back`, `figure` and `hide` parameters of a URL fragment.
+    /// Parses the `back`, `figure`, `hide` and `fingerprint` parameters of a URL fragment.
     pub fn decode(fragment: &str) -> Result<Self, ShareError> {
         let mut presentation = Self::default();
         for (name, value) in fragment.split(['?', '&']).filter_map(|part| part.split_once('=')) {
+            let value = unescape(value)?;
             match name {
                 "back" => presentation.steps_back = value.parse().map_err(|_| ShareError::BadPart("back"))?,
-                "figure" => presentation.figure = Some(Figure::named(value).ok_or(ShareError::BadPart("figure"))?),
+                "figure" => presentation.figure = Some(Figure::named(&value).ok_or(ShareError::BadPart("figure"))?),
                 "hide" if value.split(',').count() > HIDDEN_MAX => return Err(ShareError::BadPart("hide")),
                 "hide" => presentation.hidden = value.split(',').map(String::from).collect(),
+                "fingerprint" => {
+                    presentation.fingerprint = Some(value.parse().map_err(|_| ShareError::BadPart("fingerprint"))?);
+                }
+                // `decode` reads or rejects each other parameter.
                 _ => {}
             }
         }
@@ -132,7 +141,7 @@ pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presenta
     let mut text = format!("{}?v={VERSION}&seed={}", config.info().name, recording.seed);
     let mut add = |name: &str, value: &str| {
         // Writing to a string can't fail.
-        let _infallible = write!(text, "&{name}={}", value.replace('%', "%25"));
+        let _infallible = write!(text, "&{name}={}", utf8_percent_encode(value, ESCAPED));
     };
 
     for (option, value) in config.changes_since(&config.store_defaults()) {
@@ -153,8 +162,11 @@ pub fn encode_presented(recording: &Recording, at: Time, presentation: &Presenta
     if !presentation.hidden.is_empty() {
         add("hide", &presentation.hidden.join(","));
     }
+    if let Some(fingerprint) = presentation.fingerprint {
+        add("fingerprint", &fingerprint.to_string());
+    }
     if !recording.inputs().is_empty() {
-        add("run", &Base64UrlUnpadded::encode_string(&pack(recording.inputs())));
+        add("run", &inputs::pack(recording.inputs()));
     }
 
     let sum = checksum(&text);
@@ -171,29 +183,19 @@ pub fn decode(fragment: &str, catalog: &Catalog) -> Result<(Recording, Time), Sh
         at,
         packed_inputs,
     } = LinkParts::parse(fragment, catalog)?;
-    if at > AT_MAX {
-        return Err(ShareError::TooFar(at));
-    }
     recording.config.validate()?;
 
     // This simulator never runs. It only checks that each input makes sense for the cluster.
     let mut sim = Sim::new(&recording.config, recording.seed, &mut ());
     let inputs = match packed_inputs {
-        Some(bytes) => unpack(&bytes)?,
+        Some(text) => inputs::unpack(&text)?,
         None => Vec::new(),
     };
     for (index, (moment, input)) in inputs.into_iter().enumerate() {
         sim.dry_run(&input).map_err(|_| ShareError::BadInput(index + 1))?;
-        if let Input::Cut(links) | Input::Heal(links) | Input::LinksBetween(links, _) = &input
-            && links.count() > CONNECTIONS_MAX
-        {
-            return Err(ShareError::TooManyConnections(index + 1));
-        }
-        if moment.time > AT_MAX {
-            return Err(ShareError::TooFar(moment.time));
-        }
         recording.record(moment, input);
     }
+    check_size(&recording, at)?;
     Ok((recording, at))
 }
 
@@ -202,12 +204,14 @@ struct LinkParts {
     /// The configuration and the seed, without any inputs.
     recording: Recording,
     at: Time,
-    packed_inputs: Option<Vec<u8>>,
+    packed_inputs: Option<String>,
 }
 
 impl LinkParts {
     fn parse(fragment: &str, catalog: &Catalog) -> Result<Self, ShareError> {
         let (store_name, query) = fragment.split_once('?').unwrap_or((fragment, ""));
+        // A later version may also have other stores and parameters, so the version is the better explanation.
+        check_version(query)?;
         let Some(store) = catalog.find(store_name) else {
             return Err(ShareError::UnknownStore(
                 store_name.chars().take(QUOTED_STORE_MAX).collect(),
@@ -226,17 +230,14 @@ impl LinkParts {
         let mut store_options = DistinctOptions::default();
         for part in query.split('&').filter(|part| !part.is_empty()) {
             let (name, value) = part.split_once('=').ok_or(ShareError::Damaged)?;
-            let value = value.replace("%25", "%");
+            let value = unescape(value)?;
             all_parts.record(name, &value)?;
             match name {
-                "v" if value != VERSION => {
-                    return Err(ShareError::Version(value.chars().take(QUOTED_VERSION_MAX).collect()));
-                }
-                // The version was checked above, and `Presentation::decode` handles `back`, `figure` and `hide`.
-                "v" | "back" | "figure" | "hide" => {}
+                // The version was checked above, and `Presentation::decode` handles the others.
+                "v" | "back" | "figure" | "hide" | "fingerprint" => {}
                 "seed" => link.recording.seed = value.parse().map_err(|_| ShareError::BadPart("seed"))?,
                 "at" => link.at = Time::ZERO + parse_span(&value).ok_or(ShareError::BadPart("at"))?,
-                "run" => link.packed_inputs = Some(decode_base64(&value)?),
+                "run" => link.packed_inputs = Some(value.into_owned()),
                 "sum" => {
                     let before = fragment.rfind("&sum=").map_or("", |end| &fragment[..end]);
                     if checksum(before) != value {
@@ -261,134 +262,45 @@ impl LinkParts {
     }
 }
 
+fn check_version(query: &str) -> Result<(), ShareError> {
+    // A link written by hand needs no version.
+    let Some(version) = query.split('&').find_map(|part| part.strip_prefix("v=")) else {
+        return Ok(());
+    };
+    match version.parse() {
+        Ok(1..=VERSION) => Ok(()),
+        Ok(0) | Err(_) => Err(ShareError::BadPart("v")),
+        Ok(_) => Err(ShareError::LaterVersion),
+    }
+}
+
+fn unescape(value: &str) -> Result<Cow<'_, str>, ShareError> {
+    percent_decode_str(value).decode_utf8().map_err(|_| ShareError::Damaged)
+}
+
 /// The beginning of an address fragment that contains a schedule.
 pub const SCHEDULE_PREFIX: &str = "schedule/";
 
 /// Returns the address fragment for a scene: a checksum, followed by the compressed schedule.
 pub fn encode_schedule(text: &str) -> String {
-    format!(
-        "{SCHEDULE_PREFIX}{}{}",
-        checksum(text),
-        Base64UrlUnpadded::encode_string(&compress(text.as_bytes()))
-    )
+    format!("{SCHEDULE_PREFIX}{}{}", checksum(text), payload::pack(text.as_bytes()))
 }
 
 /// Reverses [`encode_schedule`]. `code` is the URL fragment without its `schedule/` prefix. Anything from the first `&`
 /// on is ignored.
 pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
     let code = code.split('&').next().unwrap_or_default();
-    let (sum, payload) = code.split_at_checked(CHECKSUM_CHARS).ok_or(ShareError::Damaged)?;
-    if payload.len() > LENGTH_MAX {
-        return Err(ShareError::Damaged);
+    let (sum, packed) = code.split_at_checked(CHECKSUM_CHARS).ok_or(ShareError::Damaged)?;
+    if packed.len() > LENGTH_MAX {
+        return Err(ShareError::TooLong);
     }
 
-    let bytes = decompress(&decode_base64(payload)?, SCHEDULE_MAX)?;
+    let bytes = payload::unpack(packed, SCHEDULE_MAX)?;
     let text = String::from_utf8(bytes).map_err(|_| ShareError::Damaged)?;
     if checksum(&text) != sum {
         return Err(ShareError::Damaged);
     }
     Ok(text)
-}
-
-/// Encodes a reader's work for a link or for the browser's storage: a checksum, followed by the compressed data.
-pub fn encode_data(data: &impl Serialize) -> String {
-    // Serializing plain data into memory can't fail.
-    let bytes = postcard::to_allocvec(data).unwrap_or_default();
-    let code = Base64UrlUnpadded::encode_string(&compress(&bytes));
-    checksum(&code) + &code
-}
-
-/// Reverses [`encode_data`]. Returns `None` if the text is damaged or too long.
-pub fn decode_data<T: DeserializeOwned>(text: &str) -> Option<T> {
-    let (sum, payload) = text.split_at_checked(CHECKSUM_CHARS)?;
-    if checksum(payload) != sum {
-        return None;
-    }
-
-    let compressed = decode_base64(payload).ok()?;
-    let bytes = decompress(&compressed, DATA_MAX).ok()?;
-    postcard::from_bytes(&bytes).ok()
-}
-
-fn decode_base64(text: &str) -> Result<Vec<u8>, ShareError> {
-    Base64UrlUnpadded::decode_vec(text).map_err(|_| ShareError::Damaged)
-}
-
-fn checksum(text: &str) -> String {
-    Base64UrlUnpadded::encode_string(&xxh64(text.as_bytes(), 0).to_le_bytes()[..CHECKSUM_BYTES])
-}
-
-/// An input as a link stores it. `I` is `&Input` for encoding, and `Input` for decoding.
-#[derive(Serialize, Deserialize)]
-struct PackedInput<I> {
-    /// The time since the previous input, which takes fewer bytes than an absolute time.
-    delay: Span,
-    /// How many events at the same instant come before the input.
-    events: u32,
-    input: I,
-}
-
-fn pack(inputs: &[(Moment, Input)]) -> Vec<u8> {
-    let mut packed = Vec::with_capacity(inputs.len());
-    let mut previous = Time::ZERO;
-    for (moment, input) in inputs {
-        packed.push(PackedInput {
-            delay: moment.time.since(previous),
-            events: moment.events,
-            input,
-        });
-        previous = moment.time;
-    }
-
-    // Serializing plain data into memory can't fail.
-    let plain = postcard::to_allocvec(&packed).unwrap_or_default();
-    compress(&plain)
-}
-
-/// Reverses [`pack`], and checks that the inputs are in order.
-fn unpack(bytes: &[u8]) -> Result<Vec<(Moment, Input)>, ShareError> {
-    let plain = decompress(bytes, UNPACKED_MAX)?;
-    let packed: Vec<PackedInput<Input>> = postcard::from_bytes(&plain).map_err(|_| ShareError::Damaged)?;
-    if packed.len() > INPUTS_MAX {
-        return Err(ShareError::TooLong);
-    }
-
-    let mut inputs = Vec::with_capacity(packed.len());
-    let mut previous = Moment::default();
-    for PackedInput { delay, events, input } in packed {
-        let moment = Moment {
-            time: previous.time + delay,
-            events,
-        };
-        if moment < previous {
-            return Err(ShareError::Damaged);
-        }
-        inputs.push((moment, input));
-        previous = moment;
-    }
-    Ok(inputs)
-}
-
-/// Compresses bytes if that makes them shorter. The first byte of the result says whether they are compressed.
-fn compress(plain: &[u8]) -> Vec<u8> {
-    let deflated = miniz_oxide::deflate::compress_to_vec(plain, COMPRESSION_LEVEL);
-    let (tag, bytes) = if deflated.len() < plain.len() {
-        (DEFLATED, &*deflated)
-    } else {
-        (PLAIN, plain)
-    };
-    [&[tag], bytes].concat()
-}
-
-/// Reverses [`compress`], for a result of at most `max` bytes.
-fn decompress(bytes: &[u8], max: usize) -> Result<Vec<u8>, ShareError> {
-    match bytes.split_first() {
-        Some((&PLAIN, bytes)) if bytes.len() <= max => Ok(bytes.to_vec()),
-        Some((&DEFLATED, bytes)) => {
-            miniz_oxide::inflate::decompress_to_vec_with_limit(bytes, max).map_err(|_| ShareError::Damaged)
-        }
-        _ => Err(ShareError::Damaged),
-    }
 }
 
 #[cfg(test)]
@@ -400,7 +312,9 @@ mod tests {
     use kvs_process::model::{KVSOperation, Key, Value};
     use kvs_process::process::NodeId;
     use kvs_process::store::invariant::Sequence;
-    use kvs_sim::{Fate, Links, Pattern};
+    use kvs_process::time::Span;
+    use kvs_sim::world::Moment;
+    use kvs_sim::{Fate, Input, Links, Pattern};
     use proptest::prelude::*;
 
     use super::*;
@@ -501,10 +415,16 @@ mod tests {
     }
 
     #[test]
-    fn a_readers_work_inflates_only_up_to_a_limit() {
-        let round_trip = |length| decode_data::<String>(&encode_data(&"a".repeat(length))).map(|text| text.len());
-        assert_eq!(round_trip(DATA_MAX - 10), Some(DATA_MAX - 10));
-        assert_eq!(round_trip(DATA_MAX), None);
+    fn a_link_has_no_character_that_a_browser_would_escape() {
+        let presentation = Presentation {
+            hidden: vec!["Zürich".into(), "A & B".into()],
+            ..Presentation::default()
+        };
+        let recording = Recording::new(catalog::built_in().get("local").config(), 1);
+        let link = encode_presented(&recording, Time::ZERO, &presentation);
+
+        assert!(link.contains("&hide=Z%C3%BCrich,A%20%26%20B&"), "{link}");
+        assert_eq!(Presentation::decode(&link), Ok(presentation));
     }
 
     #[test]
@@ -524,7 +444,9 @@ mod tests {
         let cases = [
             ("", "names an unknown store"),
             ("elephant?seed=1", "elephant"),
-            ("replicated?v=9", "another version of the playground (9)"),
+            ("replicated?v=3", "a later version"),
+            ("elephant?v=3&trunk=long", "a later version"),
+            ("replicated?v=new", "`v`"),
             ("replicated?replicas=9000", "must be a number from 1 to 1000"),
             ("replicated?fanout=9", "fanout (9) must not exceed"),
             ("replicated?seed=many", "`seed`"),

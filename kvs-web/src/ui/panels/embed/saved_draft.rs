@@ -1,0 +1,62 @@
+//! Keeps what an author types into the dialog in the tab's session storage, so that it survives a reload.
+
+use std::cell::{Cell, RefCell};
+
+use crate::model::guide::GuidedPlayer;
+use crate::model::scene_draft::{SceneDraft, SceneEdits};
+use crate::ui::saved::{Area, Entry};
+
+/// The key of the text in "A scene as text", which is stored as it is.
+const TEXT_KEY: &str = "kvs-zoo/draft/schedule";
+
+fn edits_entry() -> Entry<SceneEdits> {
+    Entry::new(Area::Session, "kvs-zoo/draft/scene".into())
+}
+
+/// The author's work on a scene. Each change is saved at once.
+pub(super) struct SavedDraft {
+    /// The scene of the current run. `None` if the run can't be divided into steps.
+    pub(super) scene: RefCell<Option<SceneDraft>>,
+    has_failed_to_save: Cell<bool>,
+}
+
+impl SavedDraft {
+    /// Applies the saved edits to the scene of a run.
+    pub(super) fn open(run: Option<&GuidedPlayer>) -> Self {
+        Self {
+            scene: RefCell::new(run.and_then(|run| SceneDraft::with_edits(run, Self::edits()))),
+            has_failed_to_save: Cell::new(false),
+        }
+    }
+
+    pub(super) fn edits() -> SceneEdits {
+        edits_entry().load().unwrap_or_default()
+    }
+
+    pub(super) fn edit_scene(&self, change: impl FnOnce(&mut SceneDraft)) {
+        if let Some(scene) = self.scene.borrow_mut().as_mut() {
+            change(scene);
+            self.has_failed_to_save.set(!edits_entry().save(scene.edits()));
+        }
+    }
+
+    /// Returns the schedule that the author has typed, if any.
+    pub(super) fn own_text() -> Option<String> {
+        Area::Session.get(TEXT_KEY).filter(|text| !text.is_empty())
+    }
+
+    pub(super) fn set_own_text(&self, text: &str) {
+        self.has_failed_to_save.set(!Area::Session.set(TEXT_KEY, text));
+    }
+
+    /// Returns a notice for the author if her work can't be saved, or her earlier work can't be read.
+    pub(super) fn warning(&self) -> Option<String> {
+        if self.has_failed_to_save.get() {
+            return Some("This browser can't save your words, so a reload would lose them. Copy the scene.".into());
+        }
+        let problem = edits_entry().problem()?;
+        Some(format!(
+            "An earlier draft {problem}. It can't be opened here, and stays as it is."
+        ))
+    }
+}

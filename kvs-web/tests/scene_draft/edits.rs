@@ -1,0 +1,97 @@
+//! What an author writes for a scene survives whatever happens to its run.
+
+use kvs_lesson::share::{decode_data, encode_data};
+use kvs_player::Command;
+use kvs_web::model::compare::Side;
+use kvs_web::model::scene_draft::SceneDraft;
+
+use super::author::Author;
+use crate::changed_links::open;
+
+/// Plays a short story, and rewrites all its words.
+fn written_story() -> (Author, SceneDraft) {
+    let mut author = Author::open("raft");
+    author.play("Alice: put cart=tea; Bob: get cart");
+    let mut draft = author.draft();
+    draft.set_title("Tea for two".into());
+    draft.set_introduction("Once upon a time.".into());
+    for index in draft.first_step..draft.storyboard.steps.len() {
+        draft.set_caption(index, format!("My words for step {index}."));
+    }
+    (author, draft)
+}
+
+fn reopened(author: &Author, earlier: &SceneDraft) -> SceneDraft {
+    SceneDraft::with_edits(&author.run, earlier.edits().clone()).unwrap()
+}
+
+/// Returns each caption with the keyword or the request that its step begins with.
+fn captions(draft: &SceneDraft) -> Vec<(String, String)> {
+    let names = draft.storyboard.names();
+    let describe = |step: &kvs_sim::storyboard::StoryboardStep| {
+        let action = (!step.inputs.is_empty()).then(|| step.statements[0].text(&names));
+        let action = action.unwrap_or_default().split(' ').take(3).collect();
+        (action, step.caption.clone())
+    };
+    draft.storyboard.steps[draft.first_step..]
+        .iter()
+        .map(describe)
+        .collect()
+}
+
+#[test]
+fn captions_stay_at_their_steps_when_the_run_gets_too_long_to_tell_round_by_round() {
+    let (mut author, written) = written_story();
+    assert!(captions(&written).len() > 4, "the story has no steps for its rounds");
+
+    author.play("Bob: put cart=rice; crash Tokyo; Alice: get cart; Alice: put cart=jam");
+    let draft = reopened(&author, &written);
+
+    assert_eq!(captions(&draft)[..captions(&written).len()], captions(&written));
+    assert_eq!(draft.header.title.as_deref(), Some("Tea for two"));
+    assert_eq!(draft.introduction, "Once upon a time.");
+}
+
+#[test]
+fn captions_return_after_a_rewind_even_if_the_author_edits_in_between() {
+    let (mut author, written) = written_story();
+    let end = author.run.player.now();
+    let (last_action, _) = *author.run.player.recording().inputs().last().unwrap();
+
+    author.apply(Command::Pause);
+    author.apply(Command::Seek(last_action.time));
+    author.apply(Command::StepsBack(50));
+    let mut rewound = reopened(&author, &written);
+    rewound.set_title("Tea for three".into());
+    let (_, last_caption) = captions(&written).pop().unwrap();
+    assert!(rewound.unused_captions().contains(&last_caption.as_str()));
+
+    author.apply(Command::Seek(end));
+
+    assert_eq!(captions(&reopened(&author, &rewound)), captions(&written));
+}
+
+#[test]
+fn a_caption_never_moves_to_another_action() {
+    let (_, written) = written_story();
+    let mut author = Author::open("raft");
+    author.play("Alice: put cart=jam; Bob: get cart");
+
+    let draft = reopened(&author, &written);
+
+    assert!(!draft.text().contains("My words"), "{}", draft.text());
+    assert_eq!(draft.unused_captions().len(), captions(&written).len());
+}
+
+#[test]
+fn a_reload_restores_the_scene() {
+    let (author, mut written) = written_story();
+    written.toggle_path();
+    written.start_at(written.first_step + 1);
+
+    let runs = open(&author.run.link());
+    let edits = decode_data(&encode_data(written.edits())).unwrap();
+
+    let draft = SceneDraft::with_edits(runs.side(Side::First), edits).unwrap();
+    assert_eq!(draft.text(), written.text());
+}

@@ -1,0 +1,115 @@
+//! Links and drafts that earlier releases have written still open, and no encoding changes without a new version.
+
+use std::fmt::Debug;
+use std::fs;
+
+use kvs_lesson::share;
+use kvs_lesson::workbench::{Answer, AnswerLink};
+use kvs_lesson::workshop::WorkshopFile;
+use kvs_process::model::Outcome;
+use kvs_process::random::{Choose, Stream, StreamPurpose};
+use kvs_sim::Input;
+use kvs_sim::moves::Move;
+use kvs_web::model::compare::Side;
+use kvs_web::model::scene_draft::SceneEdits;
+use serde::de::DeserializeOwned;
+use xxhash_rust::xxh64::xxh64;
+
+use crate::changed_links::open;
+
+fn sample(path: &str) -> String {
+    fs::read_to_string(format!("{}/../tests/stored/{path}", env!("CARGO_MANIFEST_DIR"))).expect(path)
+}
+
+/// Returns the fragment of the link with this name in a folder of samples.
+pub(crate) fn link(folder: &str, name: &str) -> String {
+    let links = sample(&format!("{folder}/links.txt"));
+    let line = links.lines().find(|line| line.starts_with(name)).expect(name);
+    line.split_once('#').expect(line).1.into()
+}
+
+#[test]
+fn a_released_link_opens_its_run() {
+    let mut runs = open(&link("a2dc00731", "run"));
+
+    assert_eq!(runs.take_link_warning(), None);
+    let player = &runs.side(Side::First).player;
+    let put = player.history().latest(player.now()).next().unwrap();
+    assert_eq!(put.op().to_string(), "put cart=tea");
+    assert!(put.is_answered_by(player.now()) && player.is_by_hand());
+    let lima = player.world().node(player.names().node("Lima").unwrap()).status();
+    assert!(lima.leads);
+}
+
+#[test]
+fn a_released_link_opens_its_scene() {
+    let fragment = link("a2dc00731", "scene");
+
+    let text = share::decode_schedule(fragment.strip_prefix("schedule/").unwrap()).unwrap();
+
+    assert_eq!(text, sample("a2dc00731/question.kvs"));
+    assert!(open(&fragment).side(Side::First).playthrough().is_some());
+}
+
+#[test]
+fn a_link_of_the_current_version_is_written_as_in_its_sample() {
+    let frozen = link(&format!("link-{}", share::VERSION), "run");
+
+    let mut runs = open(&frozen);
+
+    assert_eq!(runs.take_link_warning(), None);
+    assert_eq!(runs.link(), frozen);
+}
+
+/// Returns a hash of what many random bytes mean as a `T`. It changes with each variant and field that `T` contains.
+fn meaning<T: DeserializeOwned + Debug>() -> u64 {
+    let mut random = Stream::new(1, StreamPurpose::Workload);
+    let mut hash = 0;
+    for _ in 0..30_000 {
+        // Small numbers make valid options and lengths. The others reach all variants of an enum.
+        let bytes: [u8; 24] = std::array::from_fn(|_| {
+            let limit = [2, 3, 40][random.choose(3) as usize];
+            u8::try_from(random.choose(limit)).unwrap()
+        });
+        if let Ok(value) = postcard::from_bytes::<T>(&bytes) {
+            hash = xxh64(format!("{value:?}").as_bytes(), hash);
+        }
+    }
+    assert_ne!(hash, 0, "no bytes were valid");
+    hash
+}
+
+const ADVICE: &str = "An encoding has changed. Give its format a new version, keep reading the old one, and add a \
+                      sample to tests/stored. Only if you have merely renamed something, update the hash.";
+
+#[test]
+fn the_encoding_of_runs_changes_only_with_the_version_of_links() {
+    let encoding = (share::VERSION, meaning::<Input>(), meaning::<Outcome>());
+
+    assert_eq!(
+        encoding,
+        (2, 5_029_120_567_982_316_218, 11_999_864_273_210_006_844),
+        "{ADVICE}"
+    );
+}
+
+#[test]
+fn the_encoding_of_a_users_work_changes_only_with_the_first_byte_of_its_payload() {
+    let meanings = [
+        meaning::<Answer>(),
+        meaning::<Move>(),
+        meaning::<AnswerLink>(),
+        meaning::<WorkshopFile>(),
+        meaning::<SceneEdits>(),
+    ];
+
+    let expected = [
+        7_902_463_017_868_162_335,
+        16_243_689_275_876_037_030,
+        11_336_030_216_516_854_141,
+        17_697_732_373_005_440_697,
+        465_409_222_245_317_834,
+    ];
+    assert_eq!(meanings, expected, "{ADVICE}");
+    assert_eq!(share::encode_data(&"a"), "pI-hAAFh", "{ADVICE}");
+}
