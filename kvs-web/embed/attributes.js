@@ -25,17 +25,6 @@ export const STYLE_ATTRIBUTES = ["theme", "controls"];
 /** All attributes of the element. Each has a property of the same name. */
 export const ATTRIBUTES = [...RUN_ATTRIBUTES, ...STYLE_ATTRIBUTES];
 
-/** Returns the error in the attributes that only the style sheets read, or undefined if they are valid. */
-export function styleError({ theme, controls }) {
-  if (![null, "light", "dark"].includes(theme)) {
-    return new Error(`\`theme\` must be \`light\` or \`dark\`, not \`${theme}\`.`);
-  }
-  if (![null, "none"].includes(controls)) {
-    return new Error(`\`controls\` must be \`none\` or absent, not \`${controls}\`.`);
-  }
-  return undefined;
-}
-
 /** Returns the values of the attributes that describe an element's run, by name. */
 export function runAttributes(element) {
   const applicable = element.hasAttribute("run") ? LINK_ATTRIBUTES : RUN_ATTRIBUTES;

@@ -8,7 +8,8 @@
 // A page may take an element out and put it back, as tabs do. So once the reader has used an element, its run stays
 // mounted, with her code and its verdict, until the garbage collector frees the element.
 import { createElement, keepOwnKeys } from "../dom.js";
-import { ATTRIBUTES, STYLE_ATTRIBUTES, defineReflectedProperty, isScene, reflect, styleError } from "./attributes.js";
+import { styleError } from "../package/style-attributes.js";
+import { ATTRIBUTES, STYLE_ATTRIBUTES, defineReflectedProperty, isScene, reflect } from "./attributes.js";
 import { crashNotice, onCrash } from "./crash.js";
 import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
 import { closestStill, fetchStills, sceneClasses, scenePlaceholder, storeName } from "./placeholder.js";

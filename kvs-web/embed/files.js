@@ -1,5 +1,6 @@
 // Fetches the files that a <kvs-zoo> refers to: the schedule in its attribute `src`, and any source files that the
 // schedule or the store names.
+import { decode } from "../package/text.js";
 import { runAttributes } from "./attributes.js";
 import { playground } from "./program.js";
 
@@ -101,18 +102,7 @@ async function fetchFirst(path, addresses) {
 
     // For a missing file, some servers send a web page instead of an error status.
     const isWebPage = response.headers.get("content-type")?.startsWith("text/html");
-    if (!isWebPage) return { text: decode(path, await response.arrayBuffer()), address };
+    if (!isWebPage) return { text: decode(path, new Uint8Array(await response.arrayBuffer())), address };
   }
   throw new Error(`The file ${path} could not be loaded from ${addresses.join(" or ")}.`);
-}
-
-/** Unlike `response.text`, this replaces no letter that it can't read. */
-function decode(path, buffer) {
-  // Windows PowerShell writes UTF-16, with a byte order mark that begins with 0xff.
-  const encoding = new Uint8Array(buffer)[0] === 0xff ? "utf-16le" : "utf-8";
-  try {
-    return new TextDecoder(encoding, { fatal: true }).decode(buffer);
-  } catch {
-    throw new Error(`The file ${path} is not in UTF-8. Save it in that encoding.`);
-  }
 }

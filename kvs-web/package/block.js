@@ -31,6 +31,7 @@ export async function compile({ schedule, kind, page, line, quick }) {
   try {
     files = readNamedFiles(schedule, dirname(page));
   } catch (error) {
+    if (!error.path) fail(error.message);
     fail(`there is no file ${error.path}; paths in a scene are relative to your page's folder`);
   }
 

@@ -6,6 +6,7 @@ import { basename, dirname, join } from "node:path";
 import { UsageError } from "./error.js";
 import { Run } from "./playground.js";
 import { copyElement, loadProgram, readNamedFiles } from "./program.js";
+import { decode } from "./text.js";
 
 /** The width of the picture for a column of text, in pixels. */
 const COLUMN_WIDTH = 720;
@@ -47,12 +48,9 @@ export async function draw(path, isLive) {
 
 /** Returns the `run` of a schedule file, and the paths of the files it names. Throws if it is invalid or fails. */
 async function runSchedule(path) {
-  const bytes = readFileSync(path);
-  // Windows PowerShell writes UTF-16, with a byte order mark that begins with 0xff.
-  const schedule = new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8").decode(bytes);
-
   await loadProgram();
   try {
+    const schedule = decode(basename(path), readFileSync(path));
     const folder = dirname(path);
     const files = readNamedFiles(schedule, folder);
     return { run: new Run({ schedule, files }), namedPaths: Object.keys(files).map((name) => join(folder, name)) };

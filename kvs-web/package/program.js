@@ -3,6 +3,7 @@
 import { copyFileSync, mkdirSync, readFileSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import init, { namedFiles } from "./playground.js";
+import { decode } from "./text.js";
 
 /** The files that the element loads. */
 const ELEMENT_FILES = /^(kvs-zoo\.(js|css)|playground.*\.(js|wasm|txt)|stills\.json|licenses\.txt)$/;
@@ -26,5 +27,6 @@ export function copyElement(folder) {
 
 /** Reads the files that a schedule names, relative to `folder`. Returns their texts by path. */
 export function readNamedFiles(schedule, folder) {
-  return Object.fromEntries(namedFiles(schedule).map((path) => [path, readFileSync(join(folder, path), "utf8")]));
+  const read = (path) => decode(path, readFileSync(join(folder, path)));
+  return Object.fromEntries(namedFiles(schedule).map((path) => [path, read(path)]));
 }

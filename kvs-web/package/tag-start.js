@@ -2,6 +2,8 @@
 // Prepares the run of a <kvs-zoo> tag during a build. Reads from disk the files that the element would fetch.
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { styleError } from "./style-attributes.js";
+import { decode } from "./text.js";
 
 /** @typedef {typeof import("./playground.js")} Program */
 /** @typedef {import("./playground.js").Start} Start */
@@ -25,6 +27,9 @@ export class FileElsewhere extends Error {
  */
 export function startOfTag(program, attributes, folders) {
   program.checkAttributeNames(Object.keys(attributes));
+  const error = styleError(attributes);
+  if (error) throw error;
+
   const names = program.attributes().filter((name) => name in attributes);
   /** @type {Start} */
   const start = Object.fromEntries(names.map((name) => [name, attributes[name]]));
@@ -34,12 +39,13 @@ export function startOfTag(program, attributes, folders) {
   const files = parseFiles(attributes.files ?? "{}");
   const paths = [];
   const { src } = attributes;
+  if (src === "") throw new Error("`src` is empty: give it the path of a schedule, or remove it.");
   if (src && "schedule" in start) throw new Error("An element takes only one schedule: remove `src` or `schedule`.");
   if (src && Object.hasOwn(files, src)) {
     start.schedule = files[src];
   } else if (src) {
     const path = findFile(src, folders);
-    start.schedule = readFileSync(path, "utf8");
+    start.schedule = decode(src, readFileSync(path));
     paths.push(path);
     // Paths in a schedule file are relative to that file.
     folders = [dirname(path)];
@@ -48,7 +54,7 @@ export function startOfTag(program, attributes, folders) {
   for (const address of program.namedFiles(start.schedule, start.store)) {
     if (Object.hasOwn(files, address)) continue;
     const path = findFile(address, folders);
-    files[address] = readFileSync(path, "utf8");
+    files[address] = decode(address, readFileSync(path));
     paths.push(path);
   }
   return { start: { ...start, files }, paths };

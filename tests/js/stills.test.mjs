@@ -13,6 +13,8 @@ after(() => rmSync(book, { recursive: true }));
 
 const SCHEDULE = "zoo local\nput x=1 expect ok";
 writeFileSync(join(book, "mine.kvs"), SCHEDULE);
+writeFileSync(join(book, "utf16.kvs"), `\ufeff${SCHEDULE}`, "utf16le");
+writeFileSync(join(book, "latin1.kvs"), "put x=é", "latin1");
 
 /** Runs the command on a page that has one element for each of these lists of attributes. */
 function addStills(...tags) {
@@ -35,6 +37,7 @@ test("a poster shows the run of its element, however the attributes are written"
       settings: { run: mine.link },
     },
     { tag: 'src="mine.kvs?v=2" at="1s"', settings: { schedule: SCHEDULE, at: "1s" } },
+    { tag: 'src="utf16.kvs"', settings: { schedule: SCHEDULE } },
     { tag: 'src="mine.kvs"', settings: { schedule: SCHEDULE } },
     { tag: `schedule="${SCHEDULE.replace("\n", "&#10;")}"`, settings: { schedule: SCHEDULE } },
     { tag: `src="given.kvs" files='${JSON.stringify({ "given.kvs": SCHEDULE })}'`, settings: { schedule: SCHEDULE } },
@@ -63,6 +66,8 @@ test("an element with a mistake is refused", () => {
     ['src="none.kvs"', /^page.html: .*There is no file none\.kvs.*\n$/],
     ['src="mine.kvs" schedule="run 1s"', /^page.html: .*only one schedule.*\n$/],
     ['stroe="raft"', /did you mean `store`/],
+    ['theme="drak"', /`light` or `dark`, not `drak`/],
+    ['src="latin1.kvs"', /latin1\.kvs is not in UTF-8/],
     ["store=raft store=abd", /the same attribute twice/],
     ['store="raft" /', /doesn't close this tag/],
     ['store="rafft"><img src="own-picture.png"', /`rafft`/],

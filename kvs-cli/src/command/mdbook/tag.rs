@@ -17,6 +17,9 @@ use crate::command::source::{LocatedMistake, ScheduleSource};
 /// With one of these attributes, readers don't get the scene that the schedule describes.
 const OTHER_SCENE_ATTRIBUTES: [&str; 5] = ["at", "options", "run", "seed", "versus"];
 
+/// The attributes that only the element's style sheets read, each with its values.
+const STYLE_ATTRIBUTES: [(&str, &[&str]); 2] = [("theme", &["light", "dark"]), ("controls", &["none"])];
+
 pub(super) enum Opened {
     /// The tag's attributes are valid, and the expectations of its schedule hold.
     Played {
@@ -34,6 +37,7 @@ pub(super) fn open(tag: &Tag, place: &ScheduleSource, library: &Library) -> Resu
     let mistake = |message: &dyn ToString| place.locate(at_first_line(message.to_string()));
     let attributes = tag.attributes.as_ref().map_err(|why| mistake(why))?;
     check_names(attributes.keys().map(String::as_str), library.catalog()).map_err(|why| mistake(&why))?;
+    check_style(attributes).map_err(|why| mistake(&why))?;
     let attribute = |name: &str| attributes.get(name).map(String::as_str);
 
     let mut place = place.clone();
@@ -101,6 +105,18 @@ pub(super) fn open(tag: &Tag, place: &ScheduleSource, library: &Library) -> Resu
     let is_other_scene = OTHER_SCENE_ATTRIBUTES.iter().any(|name| attributes.contains_key(*name));
     let scene = if is_other_scene { None } else { schedule };
     Ok(Opened::Played { scene, files })
+}
+
+/// Checks the attributes that only the element's style sheets read.
+fn check_style(attributes: &BTreeMap<String, String>) -> Result<(), String> {
+    for (name, allowed) in STYLE_ATTRIBUTES {
+        if let Some(value) = attributes.get(name)
+            && !allowed.contains(&value.as_str())
+        {
+            return Err(format!("`{name}` must be `{}`, not `{value}`", allowed.join("` or `")));
+        }
+    }
+    Ok(())
 }
 
 /// Whether an address is on another host, or starts at the root of a site that has more than this book.
