@@ -55,7 +55,8 @@ fn pass_says_what_it_covers() {
 
     assert_eq!(
         printed.stdout,
-        "fresh_read.edn: linearizable\n  Model: cas-register. Operations: 2, of which 2 succeeded. Results checked: 1.\n"
+        "fresh_read.edn: linearizable\n  Model: cas-register. Operations: 2, of which 2 succeeded. \
+         Results checked: 1.\n"
     );
     assert_eq!(printed.stderr, "");
 }

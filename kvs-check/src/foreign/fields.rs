@@ -167,7 +167,7 @@ impl<'a> OperationFields<'a> {
     fn needs_value(&self, kind: EventType, function: Function) -> bool {
         match kind {
             EventType::Invoke => function.writes_argument(),
-            // Many encoders leave out a field that is null. But if the map has an unknown field, that may be the result.
+            // Many encoders leave out a field that is null. But an unknown field may hold the result.
             EventType::Ok => function.is_query() && function != Function::Delete && !self.unknown.is_empty(),
             EventType::Fail | EventType::Info => false,
         }

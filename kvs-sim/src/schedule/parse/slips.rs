@@ -1,4 +1,4 @@
-//! Recognizes the slips of typing that a word processor or another language's habits cause, so that an error names them.
+//! Recognizes the slips that a word processor or the habits of another language cause, so that errors name them.
 
 use alloc::string::String;
 
