@@ -42,8 +42,5 @@ fn a_run_of_more_than_a_day_gets_no_link() {
     let mut recording = run_with_inputs(0);
     recording.record(end.into(), Input::HealAll);
 
-    assert_eq!(
-        shown(Player::new(recording)).checked_link(),
-        Err(Oversize::Duration(end))
-    );
+    assert_eq!(shown(Player::new(recording)).checked_link(), Err(Oversize::Duration));
 }

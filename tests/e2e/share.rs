@@ -180,7 +180,7 @@ fn run_that_is_too_long_for_a_link_is_offered_as_a_file() {
     page.wait_for_text("[data-testid=notice]", "A reload would lose the end of this run");
     assert_eq!(page.address(), address);
     page.click("[data-testid=open-share]");
-    page.wait_for_text("[data-testid=no-link]", "too long for a link");
+    page.wait_for_text("[data-testid=no-link]", "at most 24 hours");
     let schedule = download(&page, "save-run", "return blob.text()");
     assert_contains(schedule.as_str().unwrap(), "at 86500s");
 }

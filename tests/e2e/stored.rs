@@ -7,7 +7,7 @@ use crate::harness::run::ALICE_GETS;
 use crate::harness::text::assert_starts_with;
 use crate::harness::{LAPTOP, Page, WIDE, browse, site};
 use crate::progress::holes::wait_for_words;
-use crate::progress::storage::{STATUS, import};
+use crate::progress::storage::{STATUS, export, import};
 use crate::progress::{book_address, local_storage, scroll_to_scene};
 
 const RELEASED_LINKS: &str = include_str!("../stored/a2dc00731/links.txt");
@@ -53,7 +53,8 @@ fn released_links_open() {
     let page = browse(LAPTOP);
 
     page.go(&released_link("run"));
-    page.wait_for_text("[data-testid=caption]", "entry 3");
+    page.wait_for_text(".narration", "To commit entry 3, Lima needed");
+    page.wait_for_text("[data-testid=caption]", "Alice's write is confirmed.");
     assert_eq!(page.count("[data-testid=notice]"), 0);
 
     page.go(&released_link("scene"));
@@ -75,6 +76,23 @@ fn released_export_opens() {
 
     page.wait_for_text(STATUS, "File imported");
     assert_has_the_readers_work(&page);
+}
+
+#[test]
+fn export_of_version_1_is_written_as_in_its_sample() {
+    let page = browse(LAPTOP);
+    page.go(&book_address("index.html"));
+    import(&page, &json!(RELEASED_EXPORT).to_string());
+    page.wait_for_text(STATUS, "File imported");
+
+    export(&page);
+
+    let sorted = |file: &str| {
+        let mut file: Value = serde_json::from_str(file).unwrap();
+        file["entries"].as_array_mut().unwrap().sort_by_key(Value::to_string);
+        file
+    };
+    assert_eq!(sorted(&page.string("return exported.text()")), sorted(RELEASED_EXPORT));
 }
 
 #[test]

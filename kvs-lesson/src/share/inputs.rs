@@ -22,9 +22,9 @@ pub enum Oversize {
     /// The run has too many inputs, or they take too many bytes.
     #[error("a link holds at most {INPUTS_MAX} actions, of {UNPACKED_MAX} bytes in all")]
     Inputs,
-    /// The run reaches this instant, which is after [`AT_MAX`].
-    #[error("the run leads to {0}, and a run in a link lasts at most {AT_MAX}")]
-    Duration(Time),
+    /// The run goes on after [`AT_MAX`].
+    #[error("a link holds at most 24 hours of simulated time")]
+    Duration,
     /// The input with this number cuts, heals or changes too many connections between nodes.
     #[error("step {0} changes more than {CONNECTIONS_MAX} connections")]
     Connections(usize),
@@ -39,7 +39,7 @@ pub fn check_size(recording: &Recording, at: Time) -> Result<(), Oversize> {
 
     let end = inputs.last().map_or(at, |(last, _)| at.max(last.time));
     if end > AT_MAX {
-        return Err(Oversize::Duration(end));
+        return Err(Oversize::Duration);
     }
 
     for (index, (_, input)) in inputs.iter().enumerate() {

@@ -28,7 +28,7 @@ fn fill_storage(page: &Page) -> Value {
 }
 
 /// Exports the progress into the JavaScript variable `exported`.
-fn export(page: &Page) {
+pub(crate) fn export(page: &Page) {
     page.script("URL.createObjectURL = (blob) => { window.exported = blob; return 'javascript:' }");
     page.click("[name=export]");
 }

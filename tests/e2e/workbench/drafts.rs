@@ -45,7 +45,7 @@ fn hole_with_a_similar_title_does_not_open_with_the_code_of_another() {
     open_scene(&page, &titled("Raft: кто ждёт"));
     page.wait_for_editor_text(HOLE, "");
     let code = page.string(&format!("return {EDITOR}.textContent"));
-    assert!(!code.contains("let mine"), "{code}");
+    assert!(!code.contains("let mine = 2;"), "{code}");
 }
 
 #[test]

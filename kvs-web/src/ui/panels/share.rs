@@ -53,7 +53,7 @@ pub(super) fn offer_file(player: &SharedPlayer, reason: Oversize) -> Html {
     let onclick = move |_| download("run.kvs", &player.guided(|run| run.schedule().to_string()));
     html! {
         <div>
-            <p data-testid="no-link">{ format!("This run is too long for a link: {reason}.") }</p>
+            <p data-testid="no-link">{ format!("This run is too long to share: {reason}.") }</p>
             <div class="verbs">
                 <button class="primary" data-testid="save-run" {onclick}>{ "Save it as a schedule" }</button>
             </div>
