@@ -22,7 +22,7 @@ pub(super) struct RawEvent {
     /// The reads and writes of a transaction.
     pub(super) requests: Option<Vec<MicroOp>>,
     pub(super) error: Option<Datum>,
-    /// The field `time`, in any unit, if it is a number.
+    /// The field `time`, in any unit, if it is a number or a date.
     pub(super) time: Option<f64>,
 }
 

@@ -13,6 +13,7 @@ use super::event::{EventType, Function, RawEvent};
 use super::history::ForeignHistory;
 use super::requests;
 use super::syntax::{ScanError, Scanner, Syntax, keyword_name};
+use super::timeline::parse_time;
 use super::unread_fields::list_fields;
 use crate::Datum;
 use crate::transactions::MicroOp;
@@ -31,6 +32,8 @@ pub(super) struct OperationFields<'a> {
     pub(super) requests: Option<Vec<MicroOp>>,
     pub(super) error: Option<&'a str>,
     pub(super) time: Option<&'a str>,
+    /// Stands in for a missing `time`.
+    pub(super) timestamp: Option<&'a str>,
     /// The names of all other fields.
     pub(super) unknown: Vec<&'a str>,
     /// The name of the first field that was given twice.
@@ -75,10 +78,7 @@ impl<'a> OperationFields<'a> {
             .transpose()?
             .filter(|key| *key != Datum::Nil);
 
-        let time = self.time.and_then(|time| syntax.first_word(time)?.parse().ok());
-        if self.time.is_some() && time.is_none() {
-            self.unknown.push("time");
-        }
+        let time = self.take_time(syntax);
         for name in &self.unknown {
             history.unread_fields.add(name);
         }
@@ -181,6 +181,19 @@ impl<'a> OperationFields<'a> {
             Some(error) => Some(error),
             None => Some(Datum::Other(text.into())),
         }
+    }
+
+    /// Parses `time`, or else `timestamp`. Whichever of them isn't used counts as an unknown field.
+    fn take_time(&mut self, syntax: Syntax) -> Option<f64> {
+        let mut time = None;
+        for (name, text) in [("time", self.time), ("timestamp", self.timestamp)] {
+            let Some(text) = text else { continue };
+            match syntax.first_word(text).and_then(parse_time) {
+                Some(parsed) if time.is_none() => time = Some(parsed),
+                _ => self.unknown.push(name),
+            }
+        }
+        time
     }
 
     fn required_word(&self, syntax: Syntax, field: &'static str, text: Option<&'a str>) -> Result<&'a str, FieldError> {

@@ -4,6 +4,7 @@
 //! like a value that happens to be a pair. The arguments of the calls usually settle the question. The docs of
 //! [`foreign`](super) describe the rule.
 
+use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::str::FromStr;
 
@@ -171,6 +172,23 @@ pub(super) fn check_key_fields(history: &ForeignHistory) -> Result<(), Error> {
             with_key.called
         );
         return Err(Error::new(without_key.called, cause));
+    }
+    check_key_types(history)
+}
+
+/// Checks that no key is written both as a number and as a string, which would be judged as two keys.
+fn check_key_types(history: &ForeignHistory) -> Result<(), Error> {
+    let mut is_string_by_number = BTreeMap::new();
+    for operation in history.operations() {
+        let (number, is_string) = match operation.key.map(|key| history.datums.get(key)) {
+            Some(Datum::Int(number)) => (*number, false),
+            Some(Datum::Text(text)) if let Ok(number) = text.parse::<i64>() => (number, true),
+            _ => continue,
+        };
+        if *is_string_by_number.entry(number).or_insert(is_string) != is_string {
+            let cause = format!("the key {number} is also written as \"{number}\": write it in one way");
+            return Err(Error::new(operation.called, cause));
+        }
     }
     Ok(())
 }

@@ -14,7 +14,7 @@ use alloc::borrow::Cow;
 use alloc::string::String;
 
 use super::error::Error;
-use super::event::{EventType, RawEvent};
+use super::event::{EventType, Function, RawEvent};
 use super::fields::{FieldError, OperationFields};
 use super::history::ForeignHistory;
 use super::requests;
@@ -24,6 +24,7 @@ use super::syntax::{Scanner, Syntax};
 pub(super) const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];
 
 const EXPECTED_OPERATION: &str = "expected an operation such as `0 :invoke :write 3`";
+const WRAPPED_LINE: &str = "this operation has no logger before it: if a line was wrapped here, join its parts";
 
 /// A line-by-line parser for Jepsen's logs and `history.txt` files. The variant says which of the two the file has
 /// turned out to be.
@@ -81,6 +82,8 @@ impl LineParser {
         {
             *self = Self::Log;
             text = message;
+        } else if matches!(self, Self::Log) && is_end_of_operation(text) {
+            return Err(Error::new(number, WRAPPED_LINE));
         } else if matches!(self, Self::Log) || text.trim().is_empty() {
             return Ok(());
         }
@@ -201,6 +204,19 @@ fn lacks_colon(text: &str) -> bool {
     let (process, rest) = split_word(text.trim_start());
     let (kind, _) = split_word(rest);
     process.parse::<i64>().is_ok() && kind.parse::<EventType>().is_ok()
+}
+
+/// Whether a line is a client's operation, with or without its process: `0 :ok :read 3`, or `:ok :read 3`.
+fn is_end_of_operation(text: &str) -> bool {
+    let (kind, rest) = split_word(text.trim_start_matches(|c: char| c.is_ascii_digit() || c.is_whitespace()));
+    let (function, _) = split_word(rest);
+    let is_type = kind
+        .strip_prefix(':')
+        .is_some_and(|kind| kind.parse::<EventType>().is_ok());
+    is_type
+        && function
+            .strip_prefix(':')
+            .is_some_and(|name| name.parse::<Function>().is_ok())
 }
 
 /// Returns the message of a log line, if one of the [`LOGGERS`] wrote it.

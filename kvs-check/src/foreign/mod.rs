@@ -22,8 +22,8 @@
 //! Input that can't be parsed is an error with a line number. Only the following is ignored:
 //!
 //! - The **nemesis**, which injects faults: every operation whose process is called `nemesis`, in upper or lower case.
-//! - Fields of a map other than `process`, `type`, `f`, `key`, `value`, `error` and `time`. The [`Coverage`] lists
-//!   them, except for `index`. They are an error if they may stand for a `value` or a `key` that is missing.
+//! - Fields of a map other than `process`, `type`, `f`, `key`, `value`, `error`, `time` and `timestamp`. The
+//!   [`Coverage`] lists them, except for `index`. They are an error if they may stand for a missing `value` or `key`.
 //! - Tags such as `#jepsen.history.Op`.
 //! - In a log: color codes, and all lines other than the operations that `jepsen.util` or `jepsen.print` logged. Any
 //!   text after the value of an operation is taken as its `error`.
@@ -33,7 +33,7 @@
 //! # Semantics
 //!
 //! - The format of a file never changes a verdict.
-//! - The order of the lines is the order in time. If a numeric `time` goes back, the history is also judged in the
+//! - The order of the lines is the order in time. If a `time` goes back, the history is also judged in the
 //!   order of its times, and it is an error if the two verdicts differ.
 //! - The call of a write must have a `value`.
 //! - A **process** is a number or a name, and runs one operation at a time.

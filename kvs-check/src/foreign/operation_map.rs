@@ -49,6 +49,7 @@ impl<'a> OperationMap<'a> {
             "value" => &mut self.fields.value,
             "error" => &mut self.fields.error,
             "time" => &mut self.fields.time,
+            "timestamp" => &mut self.fields.timestamp,
             "logger_name" => &mut self.logger,
             "message" => &mut self.message,
             // Jepsen numbers its lines, which adds nothing to their order.

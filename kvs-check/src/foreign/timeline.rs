@@ -6,9 +6,27 @@
 
 use alloc::vec::Vec;
 
+use chrono::{DateTime, NaiveDateTime, Utc};
+
 use super::error::Error;
 use super::history::ForeignHistory;
 use crate::Verdict;
+
+/// Parses a number, or a date in ISO 8601 as microseconds. A date without a time zone counts as UTC.
+pub(super) fn parse_time(text: &str) -> Option<f64> {
+    if let Ok(number) = text.parse() {
+        return Some(number);
+    }
+    let in_utc = || {
+        text.replacen(' ', "T", 1)
+            .parse()
+            .ok()
+            .as_ref()
+            .map(NaiveDateTime::and_utc)
+    };
+    let date: DateTime<Utc> = text.parse().ok().or_else(in_utc)?;
+    Some(date.timestamp_micros() as f64)
+}
 
 /// The time of each call and return, in the order of the lines.
 #[derive(Clone, Default)]

@@ -146,3 +146,22 @@ fn line_without_colons_is_not_taken_for_the_rest_of_a_remark() {
 
     assert_reports(text, "line 4: expected an operation");
 }
+
+#[test]
+fn wrapped_line_of_a_log_is_refused() {
+    for wrapped in ["jepsen.util -\n0 :ok :read 2", "jepsen.util - 0\n:ok :read 2"] {
+        let text = format!("INFO jepsen.util - 0 :invoke :read nil\nINFO {wrapped}");
+
+        assert_reports(&text, "line 3: this operation has no logger before it");
+    }
+}
+
+#[test]
+fn key_that_is_both_a_number_and_a_string_is_refused() {
+    let text = r#"{"process":0,"type":"invoke","f":"put","key":1,"value":5}
+                  {"process":0,"type":"ok","f":"put","key":1,"value":5}
+                  {"process":0,"type":"invoke","f":"get","key":"1"}
+                  {"process":0,"type":"ok","f":"get","key":"1","value":null}"#;
+
+    assert_reports(text, r#"line 3: the key 1 is also written as "1""#);
+}

@@ -92,3 +92,22 @@ fn transaction_without_a_call_may_have_begun_at_any_time() {
 
     assert_eq!(report(&text), "strict serializability holds");
 }
+
+#[test]
+fn dates_and_timestamps_count_as_times() {
+    for (field, times) in [
+        ("timestamp", ["3", "4", "1", "2"]),
+        ("time", ["09:00:03Z", "09:00:04Z", "10:00:01+01:00", "10:00:02+01:00"]),
+        ("time", ["09:00:00.3", "09:00:00.4", "09:00:00.1", "09:00:00.2"]),
+    ] {
+        let day = if field == "time" { "2027-01-05 " } else { "" };
+        let events = [CALL_OF_READ, READ_OF_NIL, CALL_OF_WRITE, END_OF_WRITE];
+        let lines = events.iter().zip(times);
+        let text: String = lines
+            .map(|(event, time)| format!("{{:{field} \"{day}{time}\" {event}}}"))
+            .collect::<Vec<_>>()
+            .join("\n");
+
+        assert!(report(&text).contains("but fails in that of its times"), "{text}");
+    }
+}
