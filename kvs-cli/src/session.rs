@@ -18,7 +18,7 @@ use kvs_sim::{Input, Refusal, Sim};
 use crate::client::{discover, random_client_id, random_session};
 use crate::encryption::Secret;
 use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
-use crate::network::{FaultInjection, TcpNetwork};
+use crate::network::{FaultInjection, PeerState, TcpNetwork};
 use crate::{Error, Result, error};
 
 /// How long a server may take to accept the client's connection. Slower servers are treated as down.
@@ -27,6 +27,8 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 /// A client that runs on its caller's thread, and sends requests only to servers that were reachable when it connected.
 pub(crate) struct ClientSession {
     config: ClusterConfig,
+    /// The IDs of the members, which no other cluster has.
+    cluster: PeerState,
     id: NodeId,
     client: ClientNode,
     network: Arc<TcpNetwork>,
@@ -41,7 +43,7 @@ impl ClientSession {
         let config = cluster.config.clone();
         let id = random_client_id();
         let (network, inboxes) = TcpNetwork::new(cluster, [id], secret, FaultInjection::Refused);
-        network.join(contacted.state);
+        network.join(contacted.state.clone());
         let inbox = inboxes.into_iter().next().ok_or_else(stopped_error)?;
 
         let reachable = network.reachable(CONNECT_TIMEOUT);
@@ -57,6 +59,7 @@ impl ClientSession {
             .restricted_to(first, is_up);
         Ok(Self {
             config,
+            cluster: contacted.state,
             id,
             client,
             network,
@@ -66,6 +69,10 @@ impl ClientSession {
 
     pub(crate) fn config(&self) -> &ClusterConfig {
         &self.config
+    }
+
+    pub(crate) fn has_same_cluster(&self, other: &Self) -> bool {
+        self.cluster == other.cluster
     }
 
     /// Runs an operation. Fails if the store doesn't support it.

@@ -48,6 +48,11 @@ impl Arguments {
         let mut source = ClientSession::open(&servers, secret, library.catalog())?;
         let target_secret = self.to_secret.as_deref().map(Secret::read).transpose()?;
         let mut target = ClientSession::open(&self.to, target_secret, library.catalog())?;
+        if source.has_same_cluster(&target) {
+            return Err(error(
+                "--to names the same cluster as --server: start a new one, with a new --data",
+            ));
+        }
 
         let entries = if self.keys.is_empty() {
             read_all(&mut source)?

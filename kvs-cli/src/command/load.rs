@@ -1,13 +1,17 @@
 //! `kvs load`: sends random requests to a cluster of real processes.
 
 use std::collections::BTreeSet;
-use std::thread;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use std::{io, thread};
 
 use clap::value_parser;
 use kvs_lesson::library::Library;
 use kvs_process::message::OpenTraffic;
 use serde_json::json;
+use signal_hook::consts::SIGINT;
+use signal_hook::flag;
 
 use super::output::{OutputFormat, Status, progress, say};
 use super::request::ConnectionOptions;
@@ -23,7 +27,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(30);
 const AFTER_HELP: &str = "\
 Twenty clients put and get. Kill processes while they run, and check whether the store kept its guarantees.
 In the store `transactions`, the clients move money between accounts, and the sum must stay the same.
-All their keys begin with kvs-load/.
+All their keys begin with kvs-load/. Ctrl-C ends the test early, and prints its results.
 
 Examples:
   kvs load 10 | kvs check -
@@ -59,7 +63,7 @@ impl Arguments {
         }
 
         let load = Load::default();
-        let duration = Duration::from_secs(self.seconds);
+        let period = &Period::until_interrupted(self.seconds).map_err(|why| error(why.to_string()))?;
         let mut clients = connect(&servers, secret, CLIENTS, &load.history_hook(), library.catalog())?;
 
         let has_transactions = cluster.config.timestamp_server().is_some();
@@ -67,19 +71,41 @@ impl Arguments {
             Some(_) if has_transactions => Err(error(
                 "clients of this store send one request at a time: leave out --rate",
             )),
-            Some(rate) => measure(&load, clients, rate, duration, format),
-            None if has_transactions => transfer(&load, clients, duration, format),
-            None => record(&load, &mut clients, duration, format),
+            Some(rate) => measure(&load, clients, rate, period, format),
+            None if has_transactions => transfer(&load, clients, period, format),
+            None => record(&load, &mut clients, period, format),
         }
     }
 }
 
-/// Sleeps while showing a progress bar.
-fn wait(duration: Duration) {
-    let bar = progress(duration.as_secs(), "{wide_bar} {pos} of {len} seconds");
-    for _ in 0..duration.as_secs() {
-        thread::sleep(Duration::from_secs(1));
-        bar.inc(1);
+/// The time for which a test sends requests.
+struct Period {
+    seconds: u64,
+    is_interrupted: Arc<AtomicBool>,
+}
+
+impl Period {
+    /// Lets the first Ctrl-C end the period, so that the results so far are printed. A second one ends the process.
+    fn until_interrupted(seconds: u64) -> io::Result<Self> {
+        let is_interrupted = Arc::new(AtomicBool::new(false));
+        flag::register_conditional_default(SIGINT, is_interrupted.clone())?;
+        flag::register(SIGINT, is_interrupted.clone())?;
+        Ok(Self {
+            seconds,
+            is_interrupted,
+        })
+    }
+
+    /// Sleeps while showing a progress bar.
+    fn wait(&self) {
+        let bar = progress(self.seconds, "{wide_bar} {pos} of {len} seconds");
+        for elapsed in 0..self.seconds {
+            if self.is_interrupted.load(Ordering::Relaxed) {
+                return log(format_args!("interrupted after {elapsed} of {} seconds", self.seconds));
+            }
+            thread::sleep(Duration::from_secs(1));
+            bar.inc(1);
+        }
     }
 }
 
@@ -88,13 +114,13 @@ fn measure(
     load: &Load,
     clients: Vec<BlockingClient>,
     rate: u32,
-    duration: Duration,
+    period: &Period,
     format: OutputFormat,
 ) -> Result<Status> {
     let LoadMeasurement {
         replies_per_second: replies,
         latency,
-    } = load.measure(clients, rate, || wait(duration));
+    } = load.measure(clients, rate, || period.wait());
     match (format, latency) {
         (OutputFormat::Json, _) => {
             let latency = latency.map(
@@ -111,9 +137,9 @@ fn measure(
 }
 
 /// Runs bank transfers. Succeeds if every transaction that read all accounts saw the same total.
-fn transfer(load: &Load, clients: Vec<BlockingClient>, duration: Duration, format: OutputFormat) -> Result<Status> {
+fn transfer(load: &Load, clients: Vec<BlockingClient>, period: &Period, format: OutputFormat) -> Result<Status> {
     let transfers: Vec<_> = clients.into_iter().map(Load::start_transfers).collect();
-    wait(duration);
+    period.wait();
     drop(transfers);
 
     let sums = load.total_balances();
@@ -135,12 +161,12 @@ fn transfer(load: &Load, clients: Vec<BlockingClient>, duration: Duration, forma
 }
 
 /// Runs puts and gets, reads every key once more, and prints the history.
-fn record(load: &Load, clients: &mut [BlockingClient], duration: Duration, format: OutputFormat) -> Result<Status> {
+fn record(load: &Load, clients: &mut [BlockingClient], period: &Period, format: OutputFormat) -> Result<Status> {
     thread::scope(|scope| {
         for (number, client) in clients.iter_mut().enumerate() {
             scope.spawn(move || load.send(client, number));
         }
-        wait(duration);
+        period.wait();
         load.stop();
     });
 

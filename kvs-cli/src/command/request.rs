@@ -236,6 +236,11 @@ impl RequestCommand {
 impl Put {
     fn operation(&self) -> Result<KVSOperation> {
         let (key, value) = match (self.key.split_once('='), &self.value) {
+            (Some((key, _)), None) if key.ends_with(' ') => {
+                return Err(error(format!(
+                    "the key `{key}` would end with a space: leave out the spaces around `=`"
+                )));
+            }
             (Some(pair), None) => pair,
             (None, None) => return Err(error(format!("the value is missing: kvs put {} VALUE", self.key))),
             (Some(_), Some(extra)) if extra.starts_with("ttl=") => {

@@ -70,3 +70,13 @@ fn nothing_is_copied_if_the_target_has_another_value() {
     assert_eq!(target.request("get v"), success("mine"));
     assert_eq!(target.request("get greeting"), not_found("none"));
 }
+
+#[test]
+fn a_cluster_is_not_its_own_copy() {
+    let cluster = cluster_with_entries("local");
+
+    let reply = copy(&cluster, &cluster, &[]);
+
+    assert_eq!(reply.code, ERROR);
+    assert_contains(&reply.text, "the same cluster");
+}

@@ -1,5 +1,8 @@
-//! `kvs load` leaves the keys of users alone.
+//! `kvs load` leaves the keys of users alone, and keeps what it has recorded.
 
+use std::process::Stdio;
+
+use rustix::process::{Pid, Signal, kill_process};
 use serde_json::Value;
 
 use super::{Cluster, not_found, success};
@@ -31,4 +34,17 @@ fn transfers_use_accounts_of_their_own() {
     assert!(reply.text.ends_with("found 800 there"), "{reply:?}");
     assert_eq!(cluster.request("get k2"), before);
     assert_eq!(cluster.request("get k3"), not_found("none"));
+}
+
+#[test]
+fn an_interrupted_test_prints_its_history() {
+    let cluster = Cluster::start("local");
+    let load = cluster.command("load 3600").stdout(Stdio::piped()).spawn().unwrap();
+    let has_begun = (0..1000).any(|_| cluster.request("all").text.contains("kvs-load/"));
+
+    kill_process(Pid::from_child(&load), Signal::INT).unwrap();
+
+    let output = load.wait_with_output().unwrap();
+    assert!(has_begun && output.status.success());
+    assert!(String::from_utf8(output.stdout).unwrap().contains(":type :ok"));
 }

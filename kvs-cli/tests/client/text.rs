@@ -70,6 +70,7 @@ fn steps_that_could_mean_two_things_are_refused() {
         (&["txn", "put a=\"b c\""], "give the verb as an argument of its own"),
         (&["txn", "put", "a=1,"], "no step follows"),
         (&["txn", "get", "a,", ",", ",", "get", "b"], "a step is missing"),
+        (&["put", "x = 1"], "leave out the spaces around `=`"),
         (&["txn", ""], "a step is missing"),
         (&["batch", "put", "a=1", "clear"], "a comma and a space between steps"),
         (&["batch", "{", "get", "a"], "must end with `}`"),
