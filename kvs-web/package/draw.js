@@ -14,6 +14,8 @@ const COLUMN_WIDTH = 720;
 const PHONE_WIDTH = 375;
 /** A picture's alt text gets more sentences only while it stays within this many characters. */
 const ALT_MAX = 500;
+/** Matches an empty file, and the beginning of a picture that this command has written. */
+const OWN_PICTURE = /^$|^<svg viewBox="[^"]*" width="[^"]*" height="[^"]*" role="img" aria-label="[^"]*" xmlns=/;
 
 /**
  * Writes the pictures of a schedule beside it: one for a column of text, and one for phones. With `isLive`, also copies
@@ -24,6 +26,11 @@ export async function draw(path, isLive) {
   const wide = `${stem}.svg`;
   const narrow = `${stem}-narrow.svg`;
   if (existsSync(wide) && isStdout(wide)) throw new UsageError(`draw writes ${wide} itself: leave out ">${wide}"`);
+  for (const picture of [wide, narrow]) {
+    if (existsSync(picture) && !OWN_PICTURE.test(readFileSync(picture, "utf8"))) {
+      throw new UsageError(`draw would overwrite ${picture}, which it hasn't drawn: rename or delete that file`);
+    }
+  }
 
   const { run, namedPaths } = await runSchedule(path);
   const svg = run.storySvg(COLUMN_WIDTH);

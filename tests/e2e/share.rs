@@ -149,6 +149,22 @@ fn edited_caption_survives_a_reload() {
 }
 
 #[test]
+fn each_store_keeps_a_title_of_its_own() {
+    let page = browse(WIDE);
+    let mut titles = Vec::new();
+    for store in ["replicated", "sharded", "replicated"] {
+        page.visit(store);
+        page.click("[data-testid=open-embed]");
+        titles.extend(page.strings("return [document.querySelector('[data-testid=embed] .fields input').value]"));
+        page.click("[data-testid=embed] .fields input");
+        page.type_in(store);
+        page.click(CLOSE_EMBED);
+    }
+
+    assert_eq!(titles, ["", "", "replicated"]);
+}
+
+#[test]
 fn scene_that_the_preview_refuses_is_not_copied() {
     let page = browse(WIDE);
     page.visit("local");

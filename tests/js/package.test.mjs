@@ -103,7 +103,7 @@ describe("the command line", () => {
     const post = mkdtempSync(join(tmpdir(), "kvs-zoo-post-"));
     after(() => rmSync(post, { recursive: true }));
     writeFileSync(join(post, "story.kvs"), story);
-    const fromTarball = command.replace("npx kvs-zoo", `npx --yes ${relative(post, join(project, filename))}`);
+    const fromTarball = command.replace("npx kvs-zoo", `npx --yes file:${relative(post, join(project, filename))}`);
 
     const html = run("sh", "-c", `cd "${post}" && ${fromTarball}`);
 
@@ -153,6 +153,16 @@ describe("the command line", () => {
 
     assert.throws(() => run("npx", "kvs-zoo", "draw", "wrong.kvs"), /wrong\.kvs: .*line 2: expected 1, found none/);
     assert.equal(existsSync(join(project, "wrong.svg")), false);
+  });
+
+  test("overwrites its own picture, but not another one", () => {
+    write("mine.kvs", 'title "Mine"\nput x=1 expect ok');
+    run("npx", "kvs-zoo", "draw", "mine.kvs");
+    run("npx", "kvs-zoo", "draw", "mine.kvs");
+    write("mine.svg", "<svg>my own drawing</svg>");
+
+    assert.throws(() => run("npx", "kvs-zoo", "draw", "mine.kvs"), /would overwrite mine\.svg/);
+    assert.equal(read("mine.svg"), "<svg>my own drawing</svg>");
   });
 
   test("refuses to have its output redirected into the picture", () => {

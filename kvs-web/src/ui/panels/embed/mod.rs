@@ -53,7 +53,7 @@ pub fn EmbedDialog(EmbedDialogProps { player, on_close }: &EmbedDialogProps) -> 
     let tab = use_state(|| if is_comparison { Tab::Zoo } else { Tab::Steps });
     let redraw = use_force_update();
     let draft = use_memo(player.guided(GuidedPlayer::recording_so_far), |_| {
-        player.guided(|run| SavedDraft::open((!is_comparison).then_some(run)))
+        player.guided(|run| SavedDraft::open(run, is_comparison))
     });
 
     let run_as_text = match &*draft.scene.borrow() {

@@ -9,34 +9,40 @@ use crate::ui::saved::{Area, Entry};
 /// The key of the text in "A scene as text", which is stored as it is.
 const TEXT_KEY: &str = "kvs-zoo/draft/schedule";
 
-fn edits_entry() -> Entry<SceneEdits> {
-    Entry::new(Area::Session, "kvs-zoo/draft/scene".into())
-}
-
 /// The author's work on a scene. Each change is saved at once.
 pub(super) struct SavedDraft {
     /// The scene of the current run. `None` if the run can't be divided into steps.
     pub(super) scene: RefCell<Option<SceneDraft>>,
+    /// Each store has edits of its own, so that a scene about another store takes no title or caption from them.
+    entry: Entry<SceneEdits>,
     has_failed_to_save: Cell<bool>,
 }
 
 impl SavedDraft {
-    /// Applies the saved edits to the scene of a run.
-    pub(super) fn open(run: Option<&GuidedPlayer>) -> Self {
-        Self {
-            scene: RefCell::new(run.and_then(|run| SceneDraft::with_edits(run, Self::edits()))),
+    /// Applies the saved edits to the scene of a run. The run of a comparison has no scene.
+    pub(super) fn open(run: &GuidedPlayer, is_comparison: bool) -> Self {
+        let draft = Self {
+            scene: RefCell::default(),
+            entry: Entry::new(
+                Area::Session,
+                format!("kvs-zoo/draft/scene/{}", run.player.config().name()),
+            ),
             has_failed_to_save: Cell::new(false),
+        };
+        if !is_comparison {
+            draft.scene.replace(SceneDraft::with_edits(run, draft.edits()));
         }
+        draft
     }
 
-    pub(super) fn edits() -> SceneEdits {
-        edits_entry().load().unwrap_or_default()
+    pub(super) fn edits(&self) -> SceneEdits {
+        self.entry.load().unwrap_or_default()
     }
 
     pub(super) fn edit_scene(&self, change: impl FnOnce(&mut SceneDraft)) {
         if let Some(scene) = self.scene.borrow_mut().as_mut() {
             change(scene);
-            self.has_failed_to_save.set(!edits_entry().save(scene.edits()));
+            self.has_failed_to_save.set(!self.entry.save(scene.edits()));
         }
     }
 
@@ -54,7 +60,7 @@ impl SavedDraft {
         if self.has_failed_to_save.get() {
             return Some("This browser can't save your words, so a reload would lose them. Copy the scene.".into());
         }
-        let problem = edits_entry().problem()?;
+        let problem = self.entry.problem()?;
         Some(format!(
             "An earlier draft {problem}. It can't be opened here, and stays as it is."
         ))

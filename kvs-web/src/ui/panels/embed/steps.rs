@@ -24,7 +24,7 @@ pub(super) fn editor(saved: &Rc<SavedDraft>, redraw: UseForceUpdateHandle) -> Ht
     let contents = match &*saved.scene.borrow() {
         None => html! { <>
             <p>{ "This run is long, so you can only edit it as text." }</p>
-            { kept_words(&SavedDraft::edits().texts(), None) }
+            { kept_words(&saved.edits().texts(), None) }
         </> },
         Some(draft) => html! { <>
             { form.steps(draft) }
