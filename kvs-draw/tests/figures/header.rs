@@ -21,7 +21,7 @@ fn given_names_and_the_figure_survive_printing() {
 #[test]
 fn invalid_names_figures_and_hidden_parts_are_rejected() {
     for (line, expected) in [
-        ("names C1=S2", "not of the form C1 or S1, not `S2`"),
+        ("names C1=S2", "an ID such as C1 or VS, not `S2`"),
         ("names C9=Alice", "expected a node"),
         ("names C1=Bob C2=bob", "a different name for each node"),
         ("names", "expected a node"),
