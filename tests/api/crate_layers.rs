@@ -32,10 +32,12 @@ fn stores_do_not_depend_on_the_simulator() {
 }
 
 #[test]
-fn command_line_does_not_depend_on_the_web_page() {
+fn command_line_does_not_depend_on_code_for_browsers() {
     let crates = dependencies_of("kvs-cli");
 
-    assert!(!crates.contains("kvs-web"), "{crates}");
+    for browser_crate in ["yew", "web-sys", "wasm-bindgen"] {
+        assert!(!crates.contains(browser_crate), "{crates}");
+    }
 }
 
 #[test]
