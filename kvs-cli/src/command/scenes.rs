@@ -7,7 +7,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use include_dir::{Dir, File, include_dir};
-use kvs_lesson::author::{Mistake, Review, SearchEffort};
+use kvs_lesson::author::{HoleNames, Mistake, Review, SearchEffort};
 use kvs_lesson::library::Library;
 use serde_json::json;
 
@@ -145,13 +145,16 @@ impl SceneChecks {
         let attacks = attacks_of_book();
         let bar = progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes");
         let mut findings = SceneFindings::default();
+        let mut holes = HoleNames::default();
         for scene in bar.wrap_iter(scenes.iter()) {
             let mistakes = match play(scene, library) {
                 Ok(review) => {
                     findings
                         .unchecked
                         .extend(self.unchecked_part(&review).map(|part| scene.locate(part)));
-                    self.try_suggestions(&review, &attacks)
+                    let mut mistakes = self.try_suggestions(&review, &attacks);
+                    mistakes.extend(holes.add(&review));
+                    mistakes
                 }
                 Err(first) => vec![first],
             };

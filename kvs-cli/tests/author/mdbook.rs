@@ -108,3 +108,23 @@ fn mistyped_setting_is_refused() {
 
     assert_contains(&output, "unknown field `scirpt`");
 }
+
+#[test]
+fn mistyped_anchor_of_an_include_is_an_error() {
+    let scene = "# ANCHOR: story\nput x=1 expect ok\n# ANCHOR_END: story";
+
+    let output = preprocess(scene, &kvs_block("{{#include ../a.kvs:stroy}}"), ERROR);
+
+    assert_contains(&output, "c.md:6:1: ../a.kvs has no line with `ANCHOR: stroy`");
+}
+
+#[test]
+fn path_of_two_different_files_is_an_error() {
+    let book = Book::new().with("src/deep/a.kvs", "put cup=tea expect ok");
+    let chapter = json!({ "content": r#"<kvs-zoo src="a.kvs"></kvs-zoo>"#, "path": "deep/c.md", "sub_items": [] });
+    let input = json!([{}, { "items": [{ "Chapter": chapter }] }]).to_string();
+
+    let output = book.kvs("mdbook").input(&input).exits_with(ERROR).text();
+
+    assert_contains(&output, "a.kvs could be src/a.kvs or src/deep/a.kvs");
+}

@@ -1,7 +1,7 @@
 //! What a pass of `kvs scenes` covers.
 
 use super::{Book, SCENE};
-use crate::program::{CommandExt, FAILURE, SUCCESS, assert_contains, kvs};
+use crate::program::{CommandExt, ERROR, FAILURE, SUCCESS, assert_contains, kvs};
 
 #[test]
 fn scenes_of_the_first_release_have_no_mistake() {
@@ -44,4 +44,43 @@ fn file_of_a_store_is_found_after_a_no_break_space_and_in_curly_quotes() {
         .with("src/a.kvs", &scene)
         .kvs("scenes --quick src")
         .exits_with(SUCCESS);
+}
+
+#[test]
+fn verdict_before_the_answer_to_a_request_does_not_pass() {
+    let schedule = "cut R1 | R2 R3\nput x=1 -> R1 expect ok\nC2: get x -> R3\nexpect linearizable holds";
+    let book = Book::new().with("src/b.kvs", schedule);
+
+    for (command, exit_code) in [("scenes src/b.kvs", FAILURE), ("run src/b.kvs", ERROR)] {
+        let errors = book.kvs(command).exits_with(exit_code).stderr;
+
+        assert_contains(&errors, "comes before the request in line 3 has an answer");
+    }
+}
+
+#[test]
+fn servers_that_are_all_down_do_not_agree() {
+    let book = Book::new().with("src/b.kvs", "zoo local\ncrash Berlin\nexpect agree");
+
+    let errors = book.kvs("scenes src/b.kvs").exits_with(FAILURE).stderr;
+
+    assert_contains(&errors, "expected equal data, found no server that is up");
+}
+
+#[test]
+fn number_sign_in_a_value_does_not_hide_an_expectation() {
+    let book = Book::new().with("src/b.kvs", "put issue=bug #12 -> Tokyo  expect none");
+
+    let errors = book.kvs("scenes src/b.kvs").exits_with(FAILURE).stderr;
+
+    assert_contains(&errors, "b.kvs:1:15: this `#` makes the rest of the line a comment");
+}
+
+#[test]
+fn two_holes_with_one_title_do_not_pass() {
+    let book = Book::new().with("src/b.kvs", &format!("{SCENE}\n# A copy.\n"));
+
+    let errors = book.kvs("scenes --quick src").exits_with(FAILURE).stderr;
+
+    assert_contains(&errors, "has the same `title`");
 }

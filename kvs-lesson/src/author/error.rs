@@ -92,6 +92,8 @@ pub(super) enum PlayError {
     },
     #[error("`fill` takes no time, so the next text would stand above empty servers: add `settle` after this line")]
     UnfinishedFill,
+    #[error("this verdict comes before the request in line {0} has an answer: add `settle` or `run 1s` between them")]
+    PrematureVerdict(u32),
     #[error("a passage plays for more than a minute of real time")]
     PassageTooLong,
     #[error("no outcome follows the question “{question}”")]

@@ -41,6 +41,7 @@ impl Review {
                 return Err(failure.into());
             }
             check_fills(&part.lines)?;
+            check_verdicts(&part.lines)?;
             if part.puzzle().is_some() {
                 self.play_puzzle()?;
             } else {
@@ -101,6 +102,26 @@ fn check_fills(lines: &[Line]) -> Result<(), Mistake> {
             && let Statement::Say(_) | Statement::Ask { .. } | Statement::Task(_) = pair[1].statement
         {
             return Err(Mistake::new(pair[0].number, PlayError::UnfinishedFill));
+        }
+    }
+    Ok(())
+}
+
+/// Checks that no guarantee is expected to hold right after a request, when it would hold whatever the answer.
+///
+/// # Errors
+///
+/// Returns the first such expectation.
+pub fn check_verdicts(lines: &[Line]) -> Result<(), Mistake> {
+    let mut new_request = None;
+    for Line { number, statement } in lines {
+        match statement {
+            Statement::Call { expect: None, .. } => new_request = Some(*number),
+            Statement::ExpectVerdict { holds: true, .. } if let Some(request) = new_request => {
+                return Err(Mistake::new(*number, PlayError::PrematureVerdict(request)));
+            }
+            Statement::Say(_) | Statement::Note { .. } => {}
+            _ => new_request = None,
         }
     }
     Ok(())

@@ -81,6 +81,9 @@ pub enum ParseProblem {
     /// An unquoted key or value ends with a semicolon.
     #[error("a statement ends without `;`; if it is part of a key or value, put that in quotes")]
     Semicolon,
+    /// A `#` before a number begins a comment that hides a server or an expectation.
+    #[error("this `#` makes the rest of the line a comment: put the value in quotes, or a space after the `#`")]
+    NumberSign,
     /// An unquoted word has an invisible character.
     #[error("there is an invisible character here (U+{:04X}): delete it", u32::from(*.0))]
     Invisible(char),

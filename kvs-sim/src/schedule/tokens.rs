@@ -63,6 +63,13 @@ pub(super) fn tokenize(line: &str, line_number: u32) -> Result<Vec<LocatedToken>
         // Where a value must follow, a `#` without a space before it is part of that value, as in `color=#ff0000`.
         let begins_value = line[..line.len() - rest.len()].ends_with(['=', '{']);
         if first == '#' && !is_number_sign && !begins_value {
+            if !tokens.is_empty() && hides_statement(rest) {
+                return Err(ParseError {
+                    line: line_number,
+                    column,
+                    problem: ParseProblem::NumberSign,
+                });
+            }
             break;
         }
         if first.is_whitespace() {
@@ -93,6 +100,12 @@ fn starts_message_number(rest: &str, previous: &[LocatedToken]) -> bool {
     is_message_statement(previous)
         && rest[1..].starts_with(|next: char| next.is_ascii_digit())
         && !previous.iter().any(|located| located.token == Token::Sign("#"))
+}
+
+/// Whether a comment is more likely the rest of a request, as in `put issue=bug #12 expect ok`.
+fn hides_statement(comment: &str) -> bool {
+    let is_number = comment[1..].starts_with(|next: char| next.is_ascii_digit());
+    is_number && comment.split_whitespace().any(|word| word == "expect" || word == "->")
 }
 
 fn is_message_statement(tokens: &[LocatedToken]) -> bool {

@@ -6,6 +6,7 @@ use std::fs;
 use kvs_lesson::library::Library;
 use serde_json::Value;
 
+use super::include::{INCLUDE, missing_anchors, read_include};
 use super::markdown::{SceneBlock, TAG_START, Tag, continuation_prefix, find_blocks, find_tags};
 use super::settings::{SETUP, Settings};
 use super::tag::{self, Opened};
@@ -13,8 +14,6 @@ use super::{at_first_line, html, line_breaks};
 use crate::command::output::warn;
 use crate::command::source::{LocatedMistake, ScheduleSource};
 use crate::{Result, error};
-
-const INCLUDE: &str = "{{#include";
 
 #[derive(Default)]
 pub(super) struct Findings {
@@ -84,11 +83,12 @@ impl<'a> Preprocessor<'a> {
     fn rewrite(&mut self, markdown: &str, original: &ScheduleSource) -> Result<String> {
         if !self.settings.are_includes_expanded && markdown.contains(INCLUDE) {
             return Err(error(format!(
-                "{} includes a file, whose scenes would be missed; put this into book.toml: {SETUP}",
+                "{} includes a file, whose scenes would be missed; put this into book.toml:{SETUP}",
                 original.file.display()
             )));
         }
 
+        self.findings.mistakes.extend(missing_anchors(original));
         let tags = find_tags(markdown);
         let markdown = self.complete_tags(markdown, &tags, original);
         let blocks = find_blocks(&markdown);
@@ -217,11 +217,6 @@ fn sources_of_blocks(chapter: &ScheduleSource) -> Vec<ScheduleSource> {
         }));
     }
     sources
-}
-
-fn read_include(block: &str, chapter: &ScheduleSource) -> Option<ScheduleSource> {
-    let path = block.trim().strip_prefix(INCLUDE)?.strip_suffix("}}")?;
-    ScheduleSource::read(&chapter.resolve(path.trim())).ok()
 }
 
 fn has_same_lines(left: &str, right: &str) -> bool {

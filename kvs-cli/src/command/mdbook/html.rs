@@ -21,7 +21,7 @@ use crate::command::source::ScheduleSource;
 pub(super) fn render_block(source: &ScheduleSource, words: &[String], library: &Library) -> Result<String, Mistake> {
     if source.text.contains("{{#include") {
         return Err(at_first_line(format!(
-            "this file is not included; check the path, and that book.toml has: {SETUP}"
+            "this file is not included; check the path, and that book.toml has:{SETUP}"
         )));
     }
     let schedule = parse_with_plain_names(&source.link(library)?, library)?;

@@ -6,6 +6,7 @@
 
 mod chapter;
 mod html;
+mod include;
 mod markdown;
 mod settings;
 mod tag;
@@ -28,7 +29,7 @@ const CHAPTER_FIELDS: [&str; 2] = ["items", "sections"];
 
 /// Turn an mdBook's `kvs` code blocks into scenes, and check them; mdBook calls this
 #[derive(clap::Args)]
-#[command(after_help = format!("Example, as the first line of book.toml:\n  {SETUP}"))]
+#[command(after_help = format!("Example, in book.toml:{SETUP}"))]
 pub(super) struct Arguments {
     #[command(subcommand)]
     query: Option<MdbookQuery>,
@@ -53,7 +54,7 @@ impl Arguments {
 
         let (context, mut book): (Value, Value) = serde_json::from_str(&input::read("-")?).map_err(|why| {
             error(format!(
-                "expected a book from mdBook ({why}); put this into book.toml: {SETUP}"
+                "expected a book from mdBook ({why}); put this into book.toml:{SETUP}"
             ))
         })?;
         let settings = Settings::from_context(&context)?;

@@ -8,8 +8,11 @@ use serde_json::Value;
 
 use crate::{Result, error};
 
-/// The line in `book.toml` that enables this preprocessor.
-pub(super) const SETUP: &str = r#"preprocessor.kvs = { command = "kvs mdbook", after = ["links"] }"#;
+/// The lines in `book.toml` that enable this preprocessor, as the end of a message.
+pub(super) const SETUP: &str = r#"
+  [preprocessor.kvs]
+  command = "kvs mdbook"
+  after = ["links"]"#;
 /// The script that defines `<kvs-zoo>`, relative to the book's top folder, unless `script` names another.
 const DEFAULT_SCRIPT: &str = "kvs/kvs-zoo.js";
 

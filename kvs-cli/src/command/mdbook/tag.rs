@@ -57,6 +57,10 @@ pub(super) fn open(tag: &Tag, place: &ScheduleSource, library: &Library) -> Resu
         return Ok(Opened::Elsewhere { address });
     }
 
+    if let Some(address) = src.or(store_file) {
+        check_unambiguous(address, &place).map_err(|why| mistake(&why))?;
+    }
+
     let mut files = place.given_files.clone();
     let schedule = match (src, attribute("schedule")) {
         (Some(_), Some(_)) => return Err(mistake(&"a tag takes only one schedule: remove `src` or `schedule`")),
@@ -128,6 +132,20 @@ fn is_elsewhere(address: &str, place: &ScheduleSource) -> bool {
         return true;
     }
     address.starts_with('/') && !place.resolve(&file_path(address)).is_file()
+}
+
+/// Fails if a relative address names one file in the book's top folder, and another one beside the chapter.
+fn check_unambiguous(address: &str, place: &ScheduleSource) -> Result<(), String> {
+    let paths = place.folders.iter().map(|folder| folder.join(file_path(address)));
+    let files: Vec<_> = paths.filter_map(|path| ScheduleSource::read(&path).ok()).collect();
+    match &files[..] {
+        [top, beside] if top.text != beside.text && !address.starts_with('/') => Err(format!(
+            "{address} could be {} or {}: rename one of them",
+            top.file.display(),
+            beside.file.display()
+        )),
+        _ => Ok(()),
+    }
 }
 
 /// Reads the schedule that the attribute `src` names.

@@ -8,6 +8,7 @@ mod findings;
 use std::path::Path;
 
 use clap::ValueEnum;
+use kvs_lesson::author::check_verdicts;
 use kvs_lesson::library::Library;
 use kvs_process::data::quotes::quoted;
 use kvs_process::store::ClusterConfig;
@@ -155,7 +156,12 @@ impl Arguments {
         for finding in &findings {
             finding.print(name)?;
         }
-        let ending = format!("ended at {}, after {}", outcome.end, counted(requests, "request"));
+        let mut ending = format!("ended at {}, after {}", outcome.end, counted(requests, "request"));
+        let operations = outcome.history.operations().iter();
+        let unanswered = operations.filter(|operation| operation.ended.is_none()).count();
+        if unanswered > 0 {
+            ending = format!("{ending} ({unanswered} still waiting)");
+        }
         match &outcome.failure {
             Some(failure) => say!("{name}: {}", paint(BAD, failure))?,
             None if expectations == 0 => say!("{name}: the schedule has no `expect` to check; {ending}")?,
@@ -218,13 +224,16 @@ impl PrintedStep {
     }
 }
 
-/// Loads a schedule. Fails if it has no statements, because running it would pass without testing anything.
+/// Loads a schedule. Fails if it, or one of its verdicts, would pass without testing anything.
 fn load(name: &str, options: &[String], library: &Library) -> Result<Schedule> {
     let schedule = schedules::load(name, options, library)?;
     if schedule.lines.is_empty() {
         return Err(error(format!(
             "{name}: this schedule has no statements, such as `put x=1`, so there is nothing to run"
         )));
+    }
+    for part in schedule.parts() {
+        check_verdicts(&part.lines).map_err(|mistake| error(format!("{name}: {mistake}")))?;
     }
     Ok(schedule)
 }

@@ -111,11 +111,15 @@ impl RunState<'_> {
     }
 
     fn expect_agreement(&self, expected: bool) -> Result<(), LineProblem> {
+        let describe = |agree| if agree { "equal data" } else { "different data" };
+        if !self.config.server_ids().any(|server| self.world.is_up(server)) {
+            return Err(LineProblem::mismatch(describe(expected), "no server that is up"));
+        }
+
         let found = has_converged(self.world, self.config);
         if found == expected {
             return Ok(());
         }
-        let describe = |agree| if agree { "equal data" } else { "different data" };
         Err(LineProblem::mismatch(describe(expected), describe(found)))
     }
 
