@@ -198,6 +198,7 @@ fn mistake_in_a_tag_fails_the_build() {
     for (tag, cause) in [
         (r#"<kvs-zoo store="rafft"></kvs-zoo>"#, "`rafft`"),
         (r#"<kvs-zoo stroe="raft"></kvs-zoo>"#, "did you mean `store`?"),
+        (r#"<kvs-zo store="raft"></kvs-zo>"#, "did you mean `<kvs-zoo>`?"),
         (r#"<kvs-zoo theme="drak"></kvs-zoo>"#, "`light` or `dark`, not `drak`"),
         (r#"<KVS-ZOO seed=many></KVS-ZOO>"#, "`seed` must be a whole number"),
         (

@@ -28,7 +28,7 @@ console.log(`tags played: ${counts.played}${counts.unplayed > 0 ? `; tags not pl
 /** Plays each element of a page, and rewrites the page so that each has a picture. */
 function addStills(page) {
   const html = readFileSync(join(folder, page), "utf8");
-  if (!/<kvs-zoo/i.test(html)) return;
+  if (!/<k[vs]/i.test(html)) return;
 
   let withStills = "";
   let copiedUpTo = 0;

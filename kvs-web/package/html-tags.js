@@ -19,6 +19,8 @@ const MISTAKES = new Map([
   ["duplicate-attribute", "this tag has the same attribute twice"],
   ["non-void-html-element-start-tag-with-trailing-solidus", "`/>` doesn't close this tag: end it with `></kvs-zoo>`"],
 ]);
+/** Matches the name of our tag, also with a typo. */
+const TAG_NAME = /^k[vs]{1,2}-?zo{1,3}s?$/;
 
 /**
  * Returns the tags that are neither in a comment nor in a script, in order.
@@ -36,18 +38,19 @@ export function findTags(html) {
 
   const tags = [];
   for (const node of descendants(page)) {
-    if (node.nodeName !== "kvs-zoo" || !("attrs" in node) || !node.sourceCodeLocation?.startTag) continue;
+    if (!TAG_NAME.test(node.nodeName) || !("attrs" in node) || !node.sourceCodeLocation?.startTag) continue;
     const { startTag, endOffset } = node.sourceCodeLocation;
     const error = errors.find(
       ({ startOffset }) => startTag.startOffset <= startOffset && startOffset < startTag.endOffset,
     );
+    const misspelling = node.nodeName === "kvs-zoo" ? undefined : "there is no such tag; did you mean `<kvs-zoo>`?";
     tags.push({
       attributes: Object.fromEntries(node.attrs.map(({ name, value }) => [name, value])),
       line: startTag.startLine,
       text: html.slice(startTag.startOffset, startTag.endOffset),
       contentStart: startTag.endOffset,
       content: html.slice(startTag.endOffset, endOffset),
-      mistake: error && MISTAKES.get(error.code),
+      mistake: error ? MISTAKES.get(error.code) : misspelling,
     });
   }
   return tags.sort((left, right) => left.contentStart - right.contentStart);

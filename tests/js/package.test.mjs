@@ -319,6 +319,7 @@ describe("the remark plugin", () => {
   test("refuses a wrong tag in plain Markdown", async () => {
     await assert.rejects(convertMarkdown('<div>\n<kvs-zoo store="rafft"></kvs-zoo>\n</div>'), /page:2: .*`rafft`/);
     await assert.rejects(convertMarkdown('<kvs-zoo store="raft" />'), /page:1: `\/>` doesn't close/);
+    await assert.rejects(convertMarkdown("<kvs-zo></kvs-zo>"), /did you mean `<kvs-zoo>`/);
   });
 
   test("warns of a tag that it can't play", async ({ mock }) => {

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use html5gum::{DefaultEmitter, HtmlString, StartTag, Token, Tokenizer};
+use kvs_process::data::spelling::did_you_mean;
 use pulldown_cmark::{CodeBlockKind, Event, OffsetIter, Options, Parser, Tag as Element, TagEnd};
 
 const TAG_NAME: &str = "kvs-zoo";
@@ -84,6 +85,8 @@ pub(super) enum TagError {
     NotClosed,
     #[error("this tag has the same attribute twice")]
     RepeatedAttribute,
+    #[error("there is no such tag; did you mean `<kvs-zoo>`?")]
+    Misspelled,
 }
 
 /// Returns the opening tags that are neither in code nor in a comment, in order.
@@ -132,6 +135,7 @@ fn tags_in_html(html: &[u8]) -> Vec<Tag> {
                         .map(|unclosed| refused(&unclosed, TagError::NotClosed)),
                 );
             }
+            Token::StartTag(tag) if is_misspelled(&tag.name) => tags.push(refused(&tag, TagError::Misspelled)),
             Token::EndTag(tag) if *tag.name == TAG_NAME.as_bytes() => {
                 let Some(tag) = open_tag.take() else { continue };
                 if last_repeated_attribute.is_some_and(|at| (tag.span.start..tag.span.end).contains(&at)) {
@@ -148,6 +152,12 @@ fn tags_in_html(html: &[u8]) -> Vec<Tag> {
     }
     tags.extend(open_tag.map(|unclosed| refused(&unclosed, TagError::NotClosed)));
     tags
+}
+
+/// Whether the name of another tag is close to ours. A longer one, such as `kvs-zoo-box`, is the author's own.
+fn is_misspelled(name: &[u8]) -> bool {
+    let name = String::from_utf8_lossy(name);
+    name.len() <= TAG_NAME.len() + 1 && did_you_mean(&name, [TAG_NAME]).is_some()
 }
 
 /// Returns the first tag from the offset `from` on, in HTML that ends in the middle of a tag.

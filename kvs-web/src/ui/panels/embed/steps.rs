@@ -70,7 +70,8 @@ impl Form {
 
     fn steps(&self, draft: &SceneDraft) -> Html {
         if draft.storyboard.steps.is_empty() {
-            return html! { <p>{ "Send a request or cause a fault first. Each becomes a step of your scene." }</p> };
+            let advice = "Up to this moment, the run has no step. Play on, send a request, or cause a fault.";
+            return html! { <p>{ advice }</p> };
         }
         html! { <>
             { self.header_fields(draft) }
