@@ -6,26 +6,21 @@
 
 use alloc::vec::Vec;
 
-use chrono::{DateTime, NaiveDateTime, Utc};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 use super::error::Error;
 use super::history::ForeignHistory;
 use crate::Verdict;
 
-/// Parses a number, or a date in ISO 8601 as microseconds. A date without a time zone counts as UTC.
+/// Parses a number, or a date in RFC 3339 as nanoseconds. A date without a time zone counts as UTC.
 pub(super) fn parse_time(text: &str) -> Option<f64> {
     if let Ok(number) = text.parse() {
         return Some(number);
     }
-    let in_utc = || {
-        text.replacen(' ', "T", 1)
-            .parse()
-            .ok()
-            .as_ref()
-            .map(NaiveDateTime::and_utc)
-    };
-    let date: DateTime<Utc> = text.parse().ok().or_else(in_utc)?;
-    Some(date.timestamp_micros() as f64)
+    let parse_date = |text: &str| OffsetDateTime::parse(text, &Rfc3339);
+    let date = parse_date(text).or_else(|_| parse_date(&format!("{text}Z"))).ok()?;
+    Some(date.unix_timestamp_nanos() as f64)
 }
 
 /// The time of each call and return, in the order of the lines.
