@@ -199,6 +199,10 @@ fn mistake_in_a_tag_fails_the_build() {
         (r#"<kvs-zoo store="rafft"></kvs-zoo>"#, "`rafft`"),
         (r#"<kvs-zoo stroe="raft"></kvs-zoo>"#, "did you mean `store`?"),
         (r#"<kvs-zo store="raft"></kvs-zo>"#, "did you mean `<kvs-zoo>`?"),
+        (
+            "<kvs-zoo>\n\nzoo raft\nget x expect 2\n\n</kvs-zoo>",
+            "between the tags is a caption",
+        ),
         (r#"<kvs-zoo theme="drak"></kvs-zoo>"#, "`light` or `dark`, not `drak`"),
         (r#"<KVS-ZOO seed=many></KVS-ZOO>"#, "`seed` must be a whole number"),
         (

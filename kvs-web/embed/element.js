@@ -8,7 +8,7 @@
 // A page may take an element out and put it back, as tabs do. So once the reader has used an element, its run stays
 // mounted, with her code and its verdict, until the garbage collector frees the element.
 import { createElement, keepOwnKeys } from "../dom.js";
-import { styleError } from "../package/style-attributes.js";
+import { contentError, styleError } from "../package/tag-errors.js";
 import { ATTRIBUTES, STYLE_ATTRIBUTES, defineReflectedProperty, isScene, reflect } from "./attributes.js";
 import { crashNotice, onCrash } from "./crash.js";
 import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
@@ -316,7 +316,7 @@ export class KvsZoo extends HTMLElement {
 
   /** Checks the attributes and fetches the files that they refer to. Returns the argument for `new Run`. */
   async #runOptions() {
-    const error = styleError(this);
+    const error = styleError(this) ?? contentError(this.getAttributeNames(), this.textContent);
     if (error) throw error;
     const { addresses, ...options } = await resolveAttributes(this);
 

@@ -1,6 +1,7 @@
 // @ts-check
 // Finds the <kvs-zoo> tags in a text of HTML, and reads their attributes as a browser would.
 import { parse } from "parse5";
+import { contentError } from "./tag-errors.js";
 
 /**
  * @typedef {object} HtmlTag
@@ -44,13 +45,16 @@ export function findTags(html) {
       ({ startOffset }) => startTag.startOffset <= startOffset && startOffset < startTag.endOffset,
     );
     const misspelling = node.nodeName === "kvs-zoo" ? undefined : "there is no such tag; did you mean `<kvs-zoo>`?";
+    const attributes = Object.fromEntries(node.attrs.map(({ name, value }) => [name, value]));
+    const content = html.slice(startTag.endOffset, endOffset);
     tags.push({
-      attributes: Object.fromEntries(node.attrs.map(({ name, value }) => [name, value])),
+      attributes,
       line: startTag.startLine,
       text: html.slice(startTag.startOffset, startTag.endOffset),
       contentStart: startTag.endOffset,
-      content: html.slice(startTag.endOffset, endOffset),
-      mistake: error ? MISTAKES.get(error.code) : misspelling,
+      content,
+      mistake:
+        MISTAKES.get(error?.code ?? "") ?? misspelling ?? contentError(Object.keys(attributes), content)?.message,
     });
   }
   return tags.sort((left, right) => left.contentStart - right.contentStart);

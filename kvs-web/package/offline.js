@@ -74,6 +74,7 @@ export async function offline(path) {
 
 function readPage(path) {
   const bytes = readFileSync(path);
+  if (bytes.length === 0) throw new UsageError(`${path} is empty; a shell empties the file after ">" at once`);
   if (!isUtf8(bytes)) throw new UsageError(`${path} is not in UTF-8: save it in that encoding`);
   return String(bytes);
 }

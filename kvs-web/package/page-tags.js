@@ -1,6 +1,7 @@
 // @ts-check
 // Reads the <kvs-zoo> tags in the syntax tree of a page. Markdown has them in nodes of HTML, and MDX as JSX.
 import { findTags } from "./html-tags.js";
+import { contentError } from "./tag-errors.js";
 
 /** @typedef {import("mdast").RootContent} Node */
 /** @typedef {import("mdast-util-mdx-jsx").MdxJsxAttribute} JsxAttribute */
@@ -38,7 +39,17 @@ export function tagsOfNode(node) {
     if (value === undefined) tag.computed.push(name);
     else tag.attributes[name] = value;
   }
+  tag.mistake ??= contentError([...Object.keys(tag.attributes), ...tag.computed], textOf(node))?.message;
   return [tag];
+}
+
+/**
+ * @param {Node} node
+ * @returns {string}
+ */
+function textOf(node) {
+  if (node.type === "text") return node.value;
+  return "children" in node ? node.children.map(textOf).join("\n") : "";
 }
 
 /**

@@ -2,7 +2,7 @@
 // Prepares the run of a <kvs-zoo> tag during a build. Reads from disk the files that the element would fetch.
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { styleError } from "./style-attributes.js";
+import { styleError } from "./tag-errors.js";
 import { decode } from "./text.js";
 
 /** @typedef {typeof import("./playground.js")} Program */

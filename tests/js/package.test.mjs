@@ -148,6 +148,14 @@ describe("the command line", () => {
     assert.equal(read("book/src/kvs/kvs-zoo.js"), read(installed("kvs-zoo.js")));
   });
 
+  test("copies the element over no file of the author", () => {
+    mkdirSync(join(project, "own"));
+    write("own/licenses.txt", "mine");
+
+    assert.throws(() => run("npx", "kvs-zoo", "copy", "own"), /would overwrite own\/licenses\.txt/);
+    assert.equal(read("own/licenses.txt"), "mine");
+  });
+
   test("draws nothing if an expectation fails", () => {
     write("wrong.kvs", WRONG_SCHEDULE);
 
@@ -302,6 +310,7 @@ describe("the remark plugin", () => {
     ["<kvs-zoo sede={seed} />", /did you mean `seed`/],
     ["<kvs-zoo seed={1.5} />", /`seed` must be a whole number/],
     ["<kvs-zoo schedule={`get y expect 1`} />", /expected 1, found none/],
+    ["<kvs-zoo>\nzoo raft\nget x expect 2\n</kvs-zoo>", /between the tags is a caption/],
     ['<kvs-zoo src="none.kvs" />', /There is no file none\.kvs/],
     ['<kvs-zoo src="solved.kvs" />', /solved\.kvs:3: /],
   ]) {
@@ -320,6 +329,7 @@ describe("the remark plugin", () => {
     await assert.rejects(convertMarkdown('<div>\n<kvs-zoo store="rafft"></kvs-zoo>\n</div>'), /page:2: .*`rafft`/);
     await assert.rejects(convertMarkdown('<kvs-zoo store="raft" />'), /page:1: `\/>` doesn't close/);
     await assert.rejects(convertMarkdown("<kvs-zo></kvs-zo>"), /did you mean `<kvs-zoo>`/);
+    await assert.rejects(convertMarkdown("<kvs-zoo>\nput x=1 expect ok\n</kvs-zoo>"), /between the tags is a caption/);
   });
 
   test("warns of a tag that it can't play", async ({ mock }) => {

@@ -9,12 +9,14 @@ use serde_json::json;
 
 use super::output::{OutputFormat, Status, say};
 use super::request::ConnectionOptions;
+use crate::client::discover;
 use crate::encryption::Secret;
 use crate::session::ClientSession;
 use crate::{Result, error};
 
 const AFTER_HELP: &str = "\
 It copies nothing if a key has another value in the target. After a failure, run it again to copy the rest.
+The copies get new versions, and never expire.
 
 Examples:
   kvs copy --to 127.0.0.1:8001
@@ -47,6 +49,7 @@ impl Arguments {
         let (servers, secret) = self.connection.resolve(global_options)?;
         let mut source = ClientSession::open(&servers, secret, library.catalog())?;
         let target_secret = self.to_secret.as_deref().map(Secret::read).transpose()?;
+        check_one_cluster(&self.to, target_secret.as_ref(), library)?;
         let mut target = ClientSession::open(&self.to, target_secret, library.catalog())?;
         if source.has_same_cluster(&target) {
             return Err(error(
@@ -73,6 +76,19 @@ impl Arguments {
         }
         Ok(Status::Success)
     }
+}
+
+/// Fails if the servers that answer at these addresses are of different clusters, of which only one would get the keys.
+fn check_one_cluster(addresses: &[String], secret: Option<&Secret>, library: &Library) -> Result<()> {
+    let replies = addresses
+        .chunks(1)
+        .map(|address| discover(address, secret, library.catalog()));
+    let mut clusters: Vec<_> = replies.flatten().map(|(_, peer)| peer.state).collect();
+    clusters.dedup();
+    if clusters.len() > 1 {
+        return Err(error("--to names servers of different clusters: copy to one at a time"));
+    }
+    Ok(())
 }
 
 /// The values of each key. A key has several after conflicting writes.

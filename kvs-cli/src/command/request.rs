@@ -250,7 +250,8 @@ impl Put {
                 )));
             }
             (pair, Some(value)) => {
-                if pair.is_some() && value.contains('=') {
+                let has_stray_sign = self.key.ends_with('=') || value.starts_with('=');
+                if has_stray_sign || (pair.is_some() && value.contains('=')) {
                     warn(format_args!(
                         "this puts one key, `{}`, with the value `{value}`",
                         self.key

@@ -80,3 +80,16 @@ fn a_cluster_is_not_its_own_copy() {
     assert_eq!(reply.code, ERROR);
     assert_contains(&reply.text, "the same cluster");
 }
+
+#[test]
+fn two_clusters_are_no_target() {
+    let [source, first, second] = ["local"; 3].map(Cluster::start);
+    let to = [first.processes.addresses(), second.processes.addresses()]
+        .concat()
+        .join(",");
+
+    let reply = source.request_with(&["copy", "--to", &to]);
+
+    assert_eq!(reply.code, ERROR);
+    assert_contains(&reply.text, "different clusters");
+}

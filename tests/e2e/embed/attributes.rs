@@ -159,3 +159,15 @@ fn figure_attribute_replaces_the_cluster_in_place() {
     assert_eq!(element.height(), height);
     assert_eq!(csp_violations(&page), json!([]));
 }
+
+#[test]
+fn schedule_between_the_tags_is_an_error() {
+    let page = browse(WIDE);
+    open_test_chapter(&page);
+
+    page.prepend_html("<kvs-zoo id=slip>zoo raft</kvs-zoo>");
+
+    let element = page.element("slip");
+    element.scroll_into_view();
+    element.wait_for_error("between the tags is a caption");
+}

@@ -87,11 +87,13 @@ pub(super) enum TagError {
     RepeatedAttribute,
     #[error("there is no such tag; did you mean `<kvs-zoo>`?")]
     Misspelled,
+    #[error("the text between the tags is a caption: put a schedule into a `kvs` block, or name its file with `src`")]
+    ScheduleAsContent,
 }
 
 /// Returns the opening tags that are neither in code nor in a comment, in order.
 pub(super) fn find_tags(markdown: &str) -> Vec<Tag> {
-    let mut tags = tags_in_html(&only_html(markdown));
+    let mut tags = tags_in_html(markdown);
     for start in tags_in_text(markdown) {
         let attributes = Err(TagError::NotHtml);
         tags.push(Tag { start, attributes });
@@ -115,7 +117,8 @@ fn only_html(markdown: &str) -> Vec<u8> {
     html
 }
 
-fn tags_in_html(html: &[u8]) -> Vec<Tag> {
+fn tags_in_html(markdown: &str) -> Vec<Tag> {
+    let html = &only_html(markdown)[..];
     let mut emitter = DefaultEmitter::<usize>::new_with_span();
     // Skips the contents of elements such as `<script>`.
     emitter.naively_switch_states(true);
@@ -136,10 +139,12 @@ fn tags_in_html(html: &[u8]) -> Vec<Tag> {
                 );
             }
             Token::StartTag(tag) if is_misspelled(&tag.name) => tags.push(refused(&tag, TagError::Misspelled)),
-            Token::EndTag(tag) if *tag.name == TAG_NAME.as_bytes() => {
+            Token::EndTag(end) if *end.name == TAG_NAME.as_bytes() => {
                 let Some(tag) = open_tag.take() else { continue };
                 if last_repeated_attribute.is_some_and(|at| (tag.span.start..tag.span.end).contains(&at)) {
                     tags.push(refused(&tag, TagError::RepeatedAttribute));
+                } else if is_schedule_misplaced(&tag, markdown.get(tag.span.end..end.span.start)) {
+                    tags.push(refused(&tag, TagError::ScheduleAsContent));
                 } else {
                     tags.push(accepted(&tag));
                 }
@@ -152,6 +157,20 @@ fn tags_in_html(html: &[u8]) -> Vec<Tag> {
     }
     tags.extend(open_tag.map(|unclosed| refused(&unclosed, TagError::NotClosed)));
     tags
+}
+
+/// Whether a tag has no schedule, but its content has a line that names a store, or that expects the reply to a put.
+fn is_schedule_misplaced(tag: &StartTag<usize>, content: Option<&str>) -> bool {
+    let has_schedule = tag
+        .attributes
+        .keys()
+        .any(|name| matches!(&name[..], b"src" | b"schedule" | b"run"));
+    let is_statement = |line: &str| match &line.split_whitespace().collect::<Vec<_>>()[..] {
+        ["zoo", _, options @ ..] => options.iter().all(|option| option.contains('=')),
+        ["put", pair, rest @ ..] | [_, "put", pair, rest @ ..] => pair.contains('=') && rest.contains(&"expect"),
+        _ => false,
+    };
+    !has_schedule && content.unwrap_or_default().lines().any(is_statement)
 }
 
 /// Whether the name of another tag is close to ours. A longer one, such as `kvs-zoo-box`, is the author's own.
