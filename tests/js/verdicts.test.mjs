@@ -35,12 +35,12 @@ test("a broken guarantee is no breach if the store doesn't claim it", () => {
   assert.deepEqual({ isClaimed, isBreach }, { isClaimed: false, isBreach: false });
 });
 
-test("a run that has dropped its first operations gives neither verdicts nor a part of its history", () => {
+test("a run that has dropped its first operations gives no verdicts, and shows how many it has dropped", () => {
   const run = new Run({ store: "local", options: "clients=8" });
   run.input("traffic every 10ms");
 
   run.seek(300_000);
 
   assert.throws(() => run.verdicts(), /first operations are no longer kept/);
-  assert.throws(() => run.history(), /first operations are no longer kept/);
+  assert.notEqual(run.history()[0].number, 0);
 });

@@ -235,10 +235,11 @@ impl Run {
         to_js(&self.inner.read(|player| view::entries(player, 0)))
     }
 
-    /// The client operations up to the current time, with their outcomes. Throws like `verdicts`.
+    /// The client operations up to the current time, with their outcomes. Of a very long run, only the latest ones are
+    /// kept, and the first `number` is then above 0.
     #[wasm_bindgen(unchecked_return_type = "Operation[]")]
     pub fn history(&self) -> Result<JsValue, JsError> {
-        to_js(&self.inner.read(view::operations).ok_or_else(|| js_error(TOO_LONG))?)
+        to_js(&self.inner.read(view::operations))
     }
 
     /// The current picture as a standalone SVG image. A figure may be taller than `height`. A puzzle is drawn with its

@@ -93,6 +93,8 @@ export interface Entry {
 }
 
 export interface Operation {
+  /** How many operations were called before it. */
+  number: number;
   client: string;
   operation: string;
   called: number;

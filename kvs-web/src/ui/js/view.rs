@@ -175,6 +175,7 @@ pub(super) fn entries(player: &Player, from: usize) -> Vec<JsEntry> {
 
 #[derive(Serialize)]
 pub(super) struct JsOperation {
+    number: usize,
     client: String,
     operation: String,
     called: f64,
@@ -183,26 +184,24 @@ pub(super) struct JsOperation {
 }
 
 /// The client operations as of the current time. After a rewind, later calls and replies are left out.
-/// Returns `None` if the run is so long that its beginning is no longer kept.
-pub(super) fn operations(player: &Player) -> Option<Vec<JsOperation>> {
+pub(super) fn operations(player: &Player) -> Vec<JsOperation> {
     let now = player.now();
-    let operations = player
+    player
         .history()
-        .whole()?
-        .operations()
-        .iter()
-        .filter(|operation| operation.called <= now)
-        .map(|operation| {
+        .numbered()
+        .filter(|(_, operation)| operation.called <= now)
+        .map(|(number, operation)| {
             let ended = operation.ended.as_ref().filter(|ended| ended.at <= now);
             JsOperation {
+                number,
                 client: player.names().name(operation.client()).to_owned(),
                 operation: operation.op().to_string(),
                 called: to_ms(operation.called),
                 ended: ended.map(|ended| to_ms(ended.at)),
                 outcome: ended.map(|ended| ended.outcome.to_string()),
             }
-        });
-    Some(operations.collect())
+        })
+        .collect()
 }
 
 #[derive(Serialize)]
