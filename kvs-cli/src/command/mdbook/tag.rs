@@ -50,14 +50,11 @@ pub(super) fn open(tag: &Tag, place: &ScheduleSource, library: &Library) -> Resu
     let is_link = attributes.contains_key("run");
     let src = attribute("src").filter(|_| !is_link);
     let store_file = attribute("store").filter(|store| !is_link && is_rust_file(store));
-    if let Some(address) = src.or(store_file)
-        && is_elsewhere(address, &place)
-    {
-        let address = address.into();
-        return Ok(Opened::Elsewhere { address });
-    }
-
     if let Some(address) = src.or(store_file) {
+        if is_elsewhere(address, &place) {
+            let address = address.into();
+            return Ok(Opened::Elsewhere { address });
+        }
         check_unambiguous(address, &place).map_err(|why| mistake(&why))?;
     }
 
