@@ -19,7 +19,7 @@ use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::network::{Deployment, FaultInjection, PeerInfo, TcpNetwork};
 use crate::{Result, error, network, random_u32};
 
-/// What the keys of all random requests begin with, so that they leave the keys of users alone.
+/// The prefix of the keys of all random requests, so that they leave the keys of users alone.
 pub(crate) const LOAD_PREFIX: &str = "kvs-load/";
 /// The lowest node ID of a client. Servers are numbered from 0, so they stay well below it.
 const CLIENT_ID_MIN: u32 = 1 << 16;

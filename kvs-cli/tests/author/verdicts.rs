@@ -1,4 +1,4 @@
-//! What a pass of `kvs scenes` covers.
+//! `kvs scenes` passes only scenes that it has checked, and names the parts that it has skipped.
 
 use super::{Book, SCENE};
 use crate::program::{CommandExt, ERROR, FAILURE, SUCCESS, assert_contains, kvs};

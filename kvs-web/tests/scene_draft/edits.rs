@@ -1,4 +1,4 @@
-//! What an author writes for a scene survives whatever happens to its run.
+//! An author's title and captions survive more play, a rewind and a reload.
 
 use kvs_lesson::share::{decode_data, encode_data};
 use kvs_player::Command;

@@ -10,7 +10,7 @@ use crate::Datum;
 use crate::foreign::history::CallArgument;
 use crate::foreign::{CheckOptions, ForeignHistory, ForeignOperation, Function, ModelName, OperationEnd};
 
-/// What a check has covered. It is displayed as a sentence or two.
+/// Counts the operations that a check has covered. It is displayed as a sentence or two.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Coverage {
     /// The model by which the history was judged.
@@ -63,7 +63,7 @@ impl fmt::Display for Coverage {
     }
 }
 
-/// What a successful operation contributes to a check.
+/// Whether a successful operation has a result, and whether the checker can judge that.
 enum Evidence {
     /// The operation only writes.
     None,

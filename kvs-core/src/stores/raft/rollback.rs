@@ -27,7 +27,7 @@ struct CommittedRequest {
     is_in_client_table: bool,
 }
 
-/// What a message of a leader shows about a [`CommittedRequest`].
+/// Whether a leader has a [`CommittedRequest`], as far as one of its messages shows.
 enum Evidence {
     Present,
     Missing,
@@ -62,7 +62,7 @@ impl CommittedRequest {
     }
 }
 
-/// What a server needs in order to check its leaders.
+/// The state with which a server checks that each new leader has its committed entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct RollbackGuard {
     newest: Option<CommittedRequest>,

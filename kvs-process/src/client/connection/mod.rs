@@ -58,7 +58,7 @@ pub struct Connection {
     /// The kind of data that random requests read and write.
     #[serde(skip)]
     pub(super) workload: Workload,
-    /// What the keys of random requests begin with.
+    /// The prefix of the keys of random requests.
     #[serde(skip)]
     pub(super) key_prefix: &'static str,
     /// A counter that gives each randomly generated write a unique value.

@@ -1,4 +1,4 @@
-//! What an author has written and chosen for a scene.
+//! An author's edits to a scene: its title, captions, first step and picture.
 //!
 //! A draft is made anew whenever the run changes. So these edits name a step by the actions that lead to it, and not by
 //! its position. A caption whose step is gone is kept, and returns with that step.

@@ -129,7 +129,7 @@ impl SceneDraft {
         }
     }
 
-    /// What the author has written and chosen, including captions for steps that this draft lacks.
+    /// Returns the author's edits, including captions for steps that this draft lacks.
     pub fn edits(&self) -> &SceneEdits {
         &self.edits
     }
