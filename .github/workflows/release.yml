@@ -26,10 +26,12 @@ jobs:
     strategy:
       matrix:
         include:
-          - { os: ubuntu-22.04, target: x86_64-unknown-linux-gnu }
-          - { os: ubuntu-22.04-arm, target: aarch64-unknown-linux-gnu }
+          - { os: ubuntu-24.04, container: "rust:bookworm", target: x86_64-unknown-linux-gnu }
+          - { os: ubuntu-24.04-arm, container: "rust:bookworm", target: aarch64-unknown-linux-gnu }
           - { os: macos-latest, target: aarch64-apple-darwin }
     runs-on: ${{ matrix.os }}
+    # A program needs a C library as new as the one that it was built with. Debian 12's is older than the runner's.
+    container: ${{ matrix.container }}
     timeout-minutes: 45
     env:
       NAME: kvs-${{ github.ref_name }}-${{ matrix.target }}
@@ -59,18 +61,19 @@ jobs:
     needs: site
     runs-on: ubuntu-latest
     environment: release
+    # npm trusts this workflow, so there is no token that could expire.
+    permissions:
+      id-token: write
     steps:
       - uses: actions/download-artifact@v4
         with:
           name: package
+      # Its npm is new enough for trusted publishing.
       - uses: actions/setup-node@v4
         with:
-          node-version: 22
-          registry-url: https://registry.npmjs.org
+          node-version: 24
       - run: npm pkg set "repository=git+$GITHUB_SERVER_URL/$GITHUB_REPOSITORY.git"
       - run: npm publish
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
 
   crates:
     needs: site
