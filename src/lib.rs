@@ -145,7 +145,7 @@
 //! The repository's `examples` folder has a program for each store and for each kind of part that you can write. Try
 //! `cargo run --example local`.
 //!
-//! The *playground* shows runs in a browser. Run `scripts/serve` in the repository to serve the playground and its book
+//! The *playground* shows runs in a browser. Run `trunk serve` in the repository to serve the playground and its book
 //! at `http://127.0.0.1:8080`. To install the `kvs` command, run `cargo install --path kvs-cli`.
 //!
 //! The protocols are in the crate `kvs-core`, the simulator in `kvs-sim`, and the checkers in `kvs-check`. `Process`

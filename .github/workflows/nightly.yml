@@ -39,6 +39,7 @@ jobs:
           - docusaurus
           - deny
           - publish
+          - fresh
     steps:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/cache

@@ -10,7 +10,7 @@
 //! own page, the `<kvs-zoo>` element, their workers and the JavaScript package all run it. A browser compiles it once,
 //! and the main thread posts the compiled module to each worker.
 //!
-//! Trunk builds the program as configured in `index.html`. The hook `scripts/build/page.mjs` adds the scripts, the
+//! Trunk builds the program as configured in `index.html`. Then `scripts/build/page.mjs` adds the scripts, the
 //! styles and the book, and puts one checksum into all file names, so that a browser never mixes two releases.
 //!
 //! A new panel goes into `ui/panels`, with its styles in `kvs-web/styles`. A new page is a `PageRoute` in

@@ -1,5 +1,6 @@
-// The entry point of the site's build. Trunk runs it after compiling the WebAssembly program and writing index.html. It
-// adds the playground's scripts and styles, builds the book, and creates the search index and the pictures.
+// The entry point of the site's build. `cargo tools build` runs it, with Node.js or Deno, after Trunk has compiled the
+// WebAssembly program and written index.html. It adds the playground's scripts and styles, builds the book, and creates
+// the search index and the pictures.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { appendFileSync, copyFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
@@ -31,8 +32,7 @@ const isOurCrate = crate === "kvs-web";
 try {
   await buildSite();
 } catch (error) {
-  const isToolMissing = error.code === "ENOENT" && error.syscall.startsWith("spawn");
-  console.error(isToolMissing ? `${error.path} is missing: scripts/setup installs it.` : error.message);
+  console.error(error.message);
   process.exitCode = 1;
 }
 
@@ -75,7 +75,7 @@ async function buildPlayground() {
 /** Runs mdBook. Warnings count as errors, because mdBook only logs a listing that it can't include, and continues. */
 async function buildBook() {
   const options = { cwd: root, env: { ...process.env, MDBOOK_LOG: "warn" }, stdio: ["ignore", "inherit", "pipe"] };
-  const mdbook = spawn("scripts/lib/mdbook.sh", ["build", "book", "--dest-dir", join(dist, "book")], options);
+  const mdbook = spawn("mdbook", ["build", "book", "--dest-dir", join(dist, "book")], options);
   const [problems, [status]] = await Promise.all([text(mdbook.stderr), once(mdbook, "close")]);
   if (problems || status !== 0) throw new Error(`mdbook has failed.\n${problems}`);
 

@@ -8,8 +8,9 @@ import { text } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 
 export const root = fileURLToPath(new URL("../..", import.meta.url));
-/** The `node_modules` folder, which is outside the repository. The script installs the packages if they are missing. */
-export const packages = execFileSync(join(root, "scripts/lib/packages.sh"), { encoding: "utf8" }).trim();
+/** The `node_modules` folder, which is outside the repository. Trunk's hook passes it, and other callers ask for it. */
+export const packages =
+  process.env.KVS_ZOO_PACKAGES ?? execFileSync("cargo", ["tools", "packages"], { cwd: root, encoding: "utf8" }).trim();
 export const requirePackage = createRequire(packages);
 export const esbuild = requirePackage("esbuild");
 export const lightningcss = requirePackage("lightningcss");

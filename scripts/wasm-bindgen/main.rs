@@ -1,7 +1,7 @@
 //! Generates the JavaScript bindings of a program, as `wasm-bindgen` does with the options that Trunk passes.
 //!
 //! The whole command comes with a test runner, a web server and an HTTP client, which take minutes to compile.
-//! `scripts/setup` installs this one only if it can't download the official build.
+//! `scripts/tools` installs this one only if it can't download the official build.
 
 use std::env;
 use std::error::Error;

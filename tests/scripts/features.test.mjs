@@ -24,8 +24,9 @@ const workspace = crates("--workspace");
 test("the tests of one package need no other features than those of the workspace", () => {
   const { packages } = JSON.parse(cargo("metadata --no-deps --format-version 1"));
 
-  // The first page waits for `kvs-excerpts`, which therefore has a small `syn` of its own. It uses none of our crates.
-  for (const { name } of packages) if (name !== "kvs-excerpts") assertSameFeatures(`--package ${name}`, workspace);
+  // The first page waits for these, which therefore have few features. They use none of our crates.
+  const buildTools = ["kvs-excerpts", "kvs-tools"];
+  for (const { name } of packages) if (!buildTools.includes(name)) assertSameFeatures(`--package ${name}`, workspace);
 });
 
 test("the command kvs needs no other features than the tests", () => {

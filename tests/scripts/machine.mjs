@@ -1,6 +1,15 @@
-// A stand-in for a user's machine, on which `scripts/setup` can run without installing anything.
+// A stand-in for a user's machine, on which `scripts/setup` and Trunk's hooks can run without installing anything.
 import { execFileSync, spawnSync } from "node:child_process";
-import { cpSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, dirname, join, resolve } from "node:path";
 import { after } from "node:test";
@@ -9,14 +18,20 @@ const root = resolve(import.meta.dirname, "../..");
 const folder = realpathSync(mkdtempSync(join(tmpdir(), "kvs-zoo-setup-")));
 after(() => rmSync(folder, { recursive: true }));
 
+// Compiles the program of `cargo tools`, which the stub of cargo starts.
+execFileSync("cargo", ["tools", "install"], { cwd: root });
+export const [, BINDGEN_VERSION] = /^version = "(.*)"/m.exec(
+  readFileSync(join(root, "scripts/wasm-bindgen/Cargo.toml")),
+);
+
 /** The only real programs on the PATH. */
-const UTILITIES = "awk bash chmod cksum cp cut dirname env grep head install ln mkdir mktemp readlink rm sed sort tail";
+const UTILITIES = "awk bash chmod cut dirname env grep head ln mkdir mktemp readlink rm sed";
 const utilities = execFileSync("bash", ["-c", `type -P ${UTILITIES}`], { encoding: "utf8" }).match(/.+/g);
 
 /** Shell scripts that stand in for all other programs. */
 const STUBS = {
   cc: "",
-  node: "",
+  node: "echo v20.0.0",
   chromium: "echo 1",
   chromedriver: "echo 1",
   "fc-list": "echo a font",
@@ -25,16 +40,17 @@ const STUBS = {
   rustc: "echo 1.999",
   // create FILE VERSION: writes a program that prints its version.
   create: `mkdir -p "$(dirname "$1")"; printf '#!/bin/sh\\necho %s\\n' "$2" >"$1"; chmod +x "$1"`,
-  // `cargo install [--root FOLDER] NAME@VERSION` creates such a program.
-  cargo: `[ "$1" = install ] || exit 0
-    into=$HOME/.cargo
+  // `cargo install --root FOLDER NAME@VERSION` creates such a program.
+  cargo: `if [ "$1" = tools ]; then shift; exec "${join(root, "target/tools/debug/kvs-tools")}" "$@"; fi
+    [ "$1" = install ] || exit 0
     for word; do [ "$last" != --root ] || into=$word; last=$word; done
-    case $last in
-    scripts/wasm-bindgen) create "$into/bin/wasm-bindgen" "$(cut -s -d '"' -f 2 Cargo.lock | tail -n 1)" ;;
+    case $* in
+    *scripts/wasm-bindgen*) create "$into/bin/wasm-bindgen" ${BINDGEN_VERSION} ;;
     *) create "$into/bin/\${last%@*}" "\${last#*@}" ;;
     esac`,
-  npm: `[ "$1" != install ] || { mkdir -p "$3"; cd "$3"; }
+  npm: `[ "$1" != install ] || { mkdir -p "$3"; cd "$3"; create package-lock.json; }
     case $* in
+    --version) echo 10.0.0 ;;
     ci*) create node_modules/.bin/esbuild ;;
     *binaryen@*) create node_modules/.bin/wasm-opt 132 ;;
     *axe-core@*) create node_modules/axe-core/axe.min.js ;;
@@ -48,9 +64,8 @@ export class Machine {
 
   constructor() {
     for (const file of ["setup", "serve", "lib", "wasm-bindgen"]) this.#checkOut(`scripts/${file}`);
-    for (const file of ["Cargo.toml", "kvs-web/package.json", "kvs-web/package-lock.json"]) this.#checkOut(file);
+    for (const file of ["kvs-web/package.json", "kvs-web/package-lock.json"]) this.#checkOut(file);
     writeFileSync(this.path("zoo/Trunk.toml"), 'wasm_opt = "version_132"\n');
-    this.lockBindgen("0.2.1");
     for (const [name, script] of Object.entries(STUBS)) this.addProgram(`last/${name}`, script);
     for (const utility of utilities) symlinkSync(utility, this.path(`last/${basename(utility)}`));
   }
@@ -61,10 +76,6 @@ export class Machine {
 
   path(file) {
     return join(this.#home, file);
-  }
-
-  lockBindgen(version) {
-    writeFileSync(this.path("zoo/Cargo.lock"), `name = "wasm-bindgen"\nversion = "${version}"\n`);
   }
 
   addProgram(file, script) {

@@ -1,10 +1,10 @@
-// `scripts/setup` installs the build tools without disturbing the user's own programs.
+// `scripts/setup` and Trunk's hooks install tools without disturbing the user's own programs.
 // Each test runs it in a new home folder, with stubs for all installers.
 // The PATH has the folders `first`, `.cargo/bin` and `last`.
 import assert from "node:assert/strict";
 import { existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { test } from "node:test";
-import { Machine } from "./machine.mjs";
+import { BINDGEN_VERSION, Machine } from "./machine.mjs";
 
 test("a new machine gets only trunk and wasm-pack on its PATH", () => {
   const machine = new Machine();
@@ -15,12 +15,20 @@ test("a new machine gets only trunk and wasm-pack on its PATH", () => {
   assert.equal(machine.run("trunk"), machine.run("~/.cache/kvs-zoo/bin/trunk"));
 });
 
-test("the setup first says what it will install, and where", () => {
-  const [plan] = new Machine().run("scripts/setup").split("\nsetup: ");
+test("the setup says what it installs, and where", () => {
+  const output = new Machine().run("scripts/setup");
 
-  for (const tool of ["wasm-bindgen", "trunk", "mdbook", "wasm-pack", "wasm-opt", "axe-core", "prettier"])
-    assert.match(plan, new RegExp(`install ${tool} into ~/.cache/kvs-zoo`));
-  assert.match(plan, /add the link ~\/.cargo\/bin\/trunk/);
+  for (const tool of ["wasm-bindgen", "trunk", "mdbook", "wasm-pack", "binaryen", "axe-core", "prettier"])
+    assert.match(output, new RegExp(`installing ${tool}\\S* into ~/.cache/kvs-zoo`));
+  assert.match(output, /adding the link ~\/.cargo\/bin\/trunk/);
+});
+
+test("scripts/serve adds only Trunk", () => {
+  const machine = new Machine();
+
+  machine.run("scripts/serve");
+
+  assert.deepEqual(readdirSync(machine.path(".cache/kvs-zoo/bin")), ["trunk"]);
 });
 
 test("the setup is silent if nothing is missing", () => {
@@ -37,61 +45,84 @@ for (const place of ["first", ".cargo/bin", "last"]) {
     const names = ["trunk", "mdbook", "wasm-pack", "wasm-opt", "wasm-bindgen", "wasm-bindgen-test-runner"];
     for (const name of names) machine.addProgram(`${place}/${name}`, "echo 0.1");
 
-    const output = machine.run("scripts/serve --release");
+    machine.run("scripts/setup");
 
     // The user's commands are neither replaced nor shadowed.
     for (const name of names) assert.equal(machine.run(name), "0.1", name);
-    assert.match(output, /to type our trunk by hand/);
 
     // Builds find our versions.
-    assert.notEqual(machine.run("scripts/lib/mdbook.sh"), "0.1");
-    assert.equal(machine.run("~/.cache/trunk/wasm-bindgen-0.2.1/wasm-bindgen"), "0.2.1");
+    machine.addProgram("first/node", "case $1 in --version) echo v20.0.0 ;; *) mdbook ;; esac");
+    assert.match(machine.run("cargo tools build"), /^0\.5/);
+    assert.equal(machine.run("~/.cache/trunk/wasm-bindgen-*/wasm-bindgen"), BINDGEN_VERSION);
     assert.equal(machine.run("~/.cache/trunk/wasm-opt-version_132/bin/wasm-opt"), "132");
-    assert.equal(machine.run("~/.cache/.wasm-pack/wasm-bindgen-cargo-install-0.2.1/wasm-bindgen"), "0.2.1");
+    assert.equal(machine.run("~/.cache/.wasm-pack/wasm-bindgen-cargo-install-*/wasm-bindgen"), BINDGEN_VERSION);
   });
 }
 
 test("programs in the right version aren't installed again", () => {
   const machine = new Machine();
   machine.addProgram("last/trunk", "echo 99.0");
-  machine.addProgram("last/wasm-bindgen", "echo 0.2.1");
+  machine.addProgram("last/wasm-bindgen", `echo ${BINDGEN_VERSION}`);
 
-  assert.doesNotMatch(machine.run("scripts/setup serve"), /trunk|wasm-bindgen/);
+  assert.doesNotMatch(machine.run("scripts/setup"), /installing (trunk|wasm-bindgen)/);
 });
 
-test("our link is removed once it shadows a program of the user", () => {
-  const machine = new Machine();
-  machine.run("scripts/setup serve");
-  machine.addProgram("last/trunk", "echo 0.1");
-
-  machine.run("scripts/setup serve");
-
-  assert.equal(machine.run("trunk"), "0.1");
-});
-
-test("after a version bump, each link leads to the right version", () => {
+test("our own tool is replaced once it is too old", () => {
   const machine = new Machine();
   machine.run("scripts/setup serve");
   const trunkVersion = machine.run("trunk");
   machine.addProgram(".cache/kvs-zoo/bin/trunk", "echo 0.1");
-  machine.lockBindgen("0.2.2");
 
   machine.run("scripts/setup serve");
 
   assert.equal(machine.run("trunk"), trunkVersion);
-  for (const version of ["0.2.1", "0.2.2"])
-    assert.equal(machine.run(`~/.cache/trunk/wasm-bindgen-${version}/wasm-bindgen`), version);
+});
+
+for (const [lack, program, script] of [
+  ["no Node.js", "node", "exit 127"],
+  ["an old Node.js", "node", "echo v18.16.1"],
+  ["no npm", "npm", "exit 127"],
+]) {
+  test(`with ${lack}, the build fetches Deno, and says so if it can't`, () => {
+    const machine = new Machine();
+    machine.addProgram(`first/${program}`, script);
+    machine.addProgram("first/npm-utils", '[ "$1" = --version ] && echo 99.0');
+
+    assert.throws(() => machine.run("cargo tools prepare"), /can't download Deno.*\n.*Node.js 18.17 or newer/);
+  });
+}
+
+test("the build goes on after a failed installation of its packages", () => {
+  const machine = new Machine();
+  machine.addProgram("first/npm", '[ "$1" = --version ] && echo 10.0.0 && exit; mkdir node_modules; exit 1');
+  assert.throws(() => machine.run("cargo tools prepare"), /can't install the page's packages from npm/);
+  rmSync(machine.path("first/npm"));
+
+  machine.run("cargo tools prepare");
+
+  assert.ok(existsSync(machine.path(".cache/kvs-zoo/bin/mdbook")));
+  machine.run('[ -e "$(cargo tools packages)/.bin/esbuild" ]');
+});
+
+test("a tool is compiled if its download has the wrong checksum", () => {
+  const machine = new Machine();
+  machine.addProgram("first/curl", 'while [ "$1" != --output ]; do shift; done; echo "not the archive" >"$2"');
+
+  const output = machine.run("scripts/setup serve");
+
+  assert.match(output, /compiling trunk.*another checksum/);
+  assert.equal(machine.run("trunk"), "0.21.14");
 });
 
 test("the test runner installs itself into our cache", () => {
   const machine = new Machine();
-  machine.run("scripts/setup serve");
+  machine.run("cargo tools prepare");
   // This cargo only prints its arguments, and fails.
   machine.addProgram("first/cargo", 'echo "$@"; exit 1');
 
   const start = () => machine.run("~/.cache/.wasm-pack/*/wasm-bindgen-test-runner");
 
-  assert.throws(start, /--root .*\/.cache\/kvs-zoo\/wasm-bindgen-0.2.1\//);
+  assert.throws(start, /--root .*\/.cache\/kvs-zoo\/wasm-bindgen-[\d.]+\//);
 });
 
 test("removal takes our tools and links, and nothing else", () => {

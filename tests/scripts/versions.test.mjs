@@ -5,8 +5,8 @@ import { read } from "../../scripts/build/tools.mjs";
 
 const [, bindgenVersion] = /name = "wasm-bindgen"\nversion = "(.*)"/.exec(read("Cargo.lock"));
 
-function versionInScripts(tool) {
-  const [, version] = new RegExp(`^${tool}_version=(.*)$`, "m").exec(read("scripts/lib/tools.sh"));
+function versionInTools(tool) {
+  const [, version] = new RegExp(`name: "${tool}",\\s+version: "(.*)"`).exec(read("scripts/tools/src/tool.rs"));
   return version;
 }
 
@@ -15,17 +15,13 @@ test("our own wasm-bindgen command has the version of the library", () => {
 
   for (const line of [`version = "${bindgenVersion}"`, `wasm-bindgen-cli-support = "=${bindgenVersion}"`])
     assert.ok(manifest.includes(`\n${line}\n`), `scripts/wasm-bindgen/Cargo.toml needs the line ${line}`);
+  assert.ok(read("scripts/tools/src/bindgen.rs").includes(`const VERSION: &str = "${bindgenVersion}";`));
 });
 
 test("the table of downloads has the versions that the scripts ask for", () => {
-  const table = read("scripts/lib/prebuilt.txt");
-  const tools = [
-    `trunk@${versionInScripts("trunk")}`,
-    `wasm-bindgen-cli@${bindgenVersion}`,
-    `wasm-pack@${versionInScripts("wasm_pack")}`,
-    `mdbook@${versionInScripts("mdbook")}`,
-  ];
+  const table = read("scripts/tools/prebuilt.txt");
+  const tools = ["trunk", "wasm-pack", "mdbook", "cargo-nextest"].map((name) => `${name}@${versionInTools(name)}`);
 
-  for (const tool of tools)
-    assert.ok(table.includes(`\n${tool} Linux-x86_64 `), `add the checksums of ${tool} to scripts/lib/prebuilt.txt`);
+  for (const tool of [...tools, `wasm-bindgen@${bindgenVersion}`])
+    assert.ok(table.includes(`\n${tool} linux-x86_64 `), `add the checksums of ${tool} to scripts/tools/prebuilt.txt`);
 });

@@ -14,7 +14,7 @@ runs:
         path: ~/.cache/kvs-zoo
         key: >-
           tools-${{ github.job }}-${{ inputs.key }}-${{
-          hashFiles('scripts/lib/*', 'Cargo.lock', 'kvs-web/package-lock.json') }}
+          hashFiles('scripts/lib/*', 'scripts/tools/**', 'Cargo.lock', 'kvs-web/package-lock.json') }}
     - uses: Swatinem/rust-cache@v2
       with:
         key: ${{ inputs.key }}

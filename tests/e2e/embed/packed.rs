@@ -20,7 +20,7 @@ fn hole_can_be_tested_in_a_page_that_is_opened_from_a_file_in_chromium() {
     let folder = Folder::new("packed");
     let package = folder.path.join("package");
     output_of(Command::new("scripts/package").arg(built()).arg(&package));
-    let dependencies = output_of(&mut Command::new("scripts/lib/packages.sh"));
+    let dependencies = output_of(Command::new("cargo").args(["tools", "packages"]));
     folder.link("node_modules", Path::new(dependencies.trim()));
     folder.link("talk/book", &built().join("book"));
     let talk = format!("<script type=module src=kvs/kvs-zoo.js></script><kvs-zoo id=hole src={HOLE}></kvs-zoo>");

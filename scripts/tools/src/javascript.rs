@@ -1,0 +1,115 @@
+//! Provides what the scripts in `scripts/build` need: a runtime for JavaScript, and the packages from npm.
+//!
+//! The runtime is the user's Node.js, or else Deno. Deno runs the same scripts, and its makers publish it as a single
+//! program on npm, from where the build must be able to download anyway.
+
+use std::env::consts::{ARCH, EXE_SUFFIX, OS};
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use crate::Result;
+use crate::cache::Cache;
+use crate::command::{is_at_least, run, version_of};
+use crate::download::sha256;
+use crate::tool::NPM_UTILS;
+
+const OLDEST_NODE: &str = "18.17";
+const DENO_VERSION: &str = "2.9.6";
+/// The npm that Deno runs.
+const DENO_NPM: &str = "npm:npm@11.6.2";
+const NPM: &str = if cfg!(windows) { "npm.cmd" } else { "npm" };
+/// The number of digits of the lock file's checksum in the name of the packages' folder.
+const CHECKSUM_DIGITS: usize = 12;
+
+/// Returns a command that runs the script that is its next argument.
+pub(crate) fn provide_runtime(cache: &Cache) -> Result<Command> {
+    if has_node() {
+        Ok(cache.command("node"))
+    } else {
+        provide_deno(cache)
+    }
+}
+
+/// Installs the packages of `kvs-web/package-lock.json`, and returns their folder `node_modules`.
+pub(crate) fn provide_packages(cache: &Cache) -> Result<PathBuf> {
+    let checksum = sha256(Path::new("kvs-web/package-lock.json"))?;
+    let home = cache.folder().join(format!("page-{}", &checksum[..CHECKSUM_DIGITS]));
+    if !home.exists() {
+        install_packages(cache, &home)?;
+    }
+    Ok(home.join("node_modules"))
+}
+
+fn has_node() -> bool {
+    is_at_least(Command::new("node"), OLDEST_NODE)
+}
+
+fn install_packages(cache: &Cache, home: &Path) -> Result {
+    // Debian installs Node.js without npm.
+    let mut npm = Command::new(NPM);
+    if !has_node() || version_of(Command::new(NPM)).is_none() {
+        npm = provide_deno(cache)?;
+        npm.arg(DENO_NPM);
+    }
+
+    eprintln!("setup: installing packages from npm into {}", cache.folder().display());
+    let scratch = cache.scratch()?;
+    for file in ["package.json", "package-lock.json"] {
+        fs::copy(Path::new("kvs-web").join(file), scratch.join(file))?;
+    }
+    npm.args(["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]);
+    // Our own output is the folder, and nothing else.
+    npm.current_dir(&scratch).stdout(std::io::stderr());
+    run(&mut npm).map_err(|error| format!("can't install the page's packages from npm: {error}."))?;
+    Ok(fs::rename(scratch, home)?)
+}
+
+fn provide_deno(cache: &Cache) -> Result<Command> {
+    let program = cache.folder().join(format!("deno-{DENO_VERSION}{EXE_SUFFIX}"));
+    if !program.exists() {
+        install_deno(cache, &program).map_err(|error| {
+            format!("{error}\nThe build needs Deno only if you have no Node.js {OLDEST_NODE} or newer, with npm.")
+        })?;
+    }
+
+    let mut deno = cache.command(program);
+    deno.args(["run", "--quiet", "--allow-all", "--no-config", "--no-lock"]);
+    deno.env("DENO_DIR", cache.folder().join("deno"));
+    deno.env("DENO_NO_UPDATE_CHECK", "1");
+    // A company's proxy may have a certificate that only the system knows.
+    deno.env("DENO_TLS_CA_STORE", "system,mozilla");
+    Ok(deno)
+}
+
+fn install_deno(cache: &Cache, program: &Path) -> Result {
+    let package = deno_package()?;
+    eprintln!("setup: the PATH has no Node.js {OLDEST_NODE} or newer with npm, so npm-utils will fetch Deno");
+    NPM_UTILS.provide(cache)?;
+
+    eprintln!("setup: installing Deno into {}", cache.folder().display());
+    let scratch = cache.scratch()?;
+    let mut fetch = cache.command("npm-utils");
+    fetch.args(["install", "--quiet", "--no-lockfile"]);
+    fetch.arg(format!("{package}@{DENO_VERSION}"));
+    fetch.current_dir(&scratch).stdout(std::io::stderr());
+    run(&mut fetch).map_err(|error| format!("can't download Deno: {error}."))?;
+
+    let fetched = scratch.join(format!("node_modules/{package}/deno{EXE_SUFFIX}"));
+    #[cfg(unix)]
+    fs::set_permissions(&fetched, std::os::unix::fs::PermissionsExt::from_mode(0o755))?;
+    version_of(Command::new(&fetched)).ok_or("Deno doesn't run on this system.")?;
+    Ok(fs::rename(fetched, program)?)
+}
+
+fn deno_package() -> Result<&'static str> {
+    match (OS, ARCH) {
+        ("linux", "x86_64") => Ok("@deno/linux-x64-glibc"),
+        ("linux", "aarch64") => Ok("@deno/linux-arm64-glibc"),
+        ("macos", "x86_64") => Ok("@deno/darwin-x64"),
+        ("macos", "aarch64") => Ok("@deno/darwin-arm64"),
+        ("windows", "x86_64") => Ok("@deno/win32-x64"),
+        ("windows", "aarch64") => Ok("@deno/win32-arm64"),
+        _ => Err(format!("there is no Deno for {OS} on {ARCH}.").into()),
+    }
+}
