@@ -11,7 +11,7 @@ use kvs_process::process::NodeId;
 use kvs_process::routing::hash::position_of;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::routing::ring::{RingRouter, VirtualNode};
-use kvs_process::routing::view::{ShardName, ShardView};
+use kvs_process::routing::view::{Shard, ShardName, ShardView};
 use kvs_sim::{Input, Operation};
 
 /// The distribution of keys over shards. Positions are fractions of the hash ring, from 0 to 1.
@@ -27,6 +27,8 @@ pub struct Keyspace {
     pub keys: Vec<RingKey>,
     /// How many keys belonged to another shard in the previous shard map.
     pub moved: u32,
+    /// Those keys, grouped by their old and their new owner.
+    pub moves: Vec<KeyMove>,
     /// Whether the keys' owners were compared with those in the previous shard map.
     ///
     /// This is false if there is no previous map. It is also false if [`Input::Fill`] has added keys since the map
@@ -43,6 +45,17 @@ pub struct ShardShare {
     pub keys: u32,
     /// The number of keys that the newest shard map moved to this shard.
     pub gained: u32,
+}
+
+/// The keys that the newest shard map has moved from one shard to another.
+#[derive(Clone, Debug, PartialEq)]
+pub struct KeyMove {
+    /// The owner in the previous shard map.
+    pub from: Shard,
+    /// The owner in the newest shard map.
+    pub to: Shard,
+    /// The keys, in order.
+    pub keys: Vec<Key>,
 }
 
 /// An arc of the ring.
@@ -105,12 +118,14 @@ impl Keyspace {
             .collect();
         let shards = count_shares(newest, &keys);
         let moved = shards.iter().map(|share| share.gained).sum();
+        let moves = previous.map_or_else(Vec::new, |previous| group_moves(&keys, previous, newest));
         Some(Self {
             epoch: newest.epoch,
             shards,
             arcs: ring_arcs(&map),
             keys,
             moved,
+            moves,
             is_compared: previous_map.is_some(),
         })
     }
@@ -144,6 +159,29 @@ pub fn spare_servers(player: &Player) -> SortedMap<ShardName, Vec<NodeId>> {
         }
     }
     spares
+}
+
+/// Returns the name to show for a shard. If each shard is a single server, this is the server's name.
+pub(crate) fn shard_label<'a>(player: &'a Player, name: &'a ShardName, servers: &[NodeId]) -> &'a str {
+    match servers {
+        [server] if player.config().shard_size() == Some(1) => player.names().name(*server),
+        _ => name.as_str(),
+    }
+}
+
+fn group_moves(keys: &[RingKey], previous: &ShardView, newest: &ShardView) -> Vec<KeyMove> {
+    let mut by_owners: SortedMap<(usize, usize), Vec<Key>> = SortedMap::new();
+    for key in keys.iter().filter(|key| key.has_moved) {
+        if let Some(before) = key.owner_before {
+            by_owners.entry((before, key.shard)).or_default().push(key.key.clone());
+        }
+    }
+    let key_move = |((from, to), keys): ((usize, usize), Vec<Key>)| KeyMove {
+        from: previous.shards[from].clone(),
+        to: newest.shards[to].clone(),
+        keys,
+    };
+    by_owners.into_iter().map(key_move).collect()
 }
 
 /// Counts how many keys each shard owns, and how many of those have moved there from another shard.

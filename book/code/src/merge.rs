@@ -136,7 +136,12 @@ impl Process for Gossiper {
     // ANCHOR_END: boot
 
     fn status(&self) -> ServerStatus<'_> {
-        ServerStatus { spreading: self.rumors.len(), trade_off: Some(show::TRADE_OFF), ..ServerStatus::default() }
+        ServerStatus {
+            spreading: self.rumors.len(),
+            has_hot_rumor: Some(Box::new(|item| self.rumors.contains(item))),
+            trade_off: Some(show::TRADE_OFF),
+            ..ServerStatus::default()
+        }
     }
 
     fn values(&self) -> ServerValues<'_> {

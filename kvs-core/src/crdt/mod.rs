@@ -80,7 +80,7 @@ pub const CRDTS: &[CrdtType] = &[
     },
     CrdtType {
         name: "dom-pair",
-        label: "Broken merge: clock and value",
+        label: "DomPair (vector clock and set)",
         menu: MenuEntry {
             type_name: "DomPair",
             description: "Keeps the values with the greater clock.",

@@ -73,7 +73,8 @@ impl Crdt for Siblings {
         let mut parts = Vec::new();
         for (dot, value) in self.versions() {
             let basis = if has_siblings {
-                MergeBasis::Sibling(dot)
+                let writer = self.request_of(dot).map(|request| request.client.node);
+                MergeBasis::Sibling { dot, writer }
             } else {
                 MergeBasis::Clock(context.clone())
             };
@@ -241,6 +242,18 @@ impl Crdt for DomPair<VectorClock, SetUnion<Value>> {
     fn context(&self) -> VectorClock {
         self.clock.clone()
     }
+
+    fn parts(&self) -> Vec<ValuePart> {
+        let part = |value| ValuePart {
+            value,
+            basis: MergeBasis::ClockOfSet(self.clock.clone()),
+        };
+        // A delete leaves a clock with an empty set.
+        if self.value.0.is_empty() && !self.clock.is_empty() {
+            return Vec::from([part(None)]);
+        }
+        self.value.0.iter().cloned().map(Some).map(part).collect()
+    }
 }
 
 #[cfg(test)]
@@ -281,10 +294,13 @@ mod tests {
         merged.merge(&overwritten(&base, 1, "tea"));
         let sibling = |value: &str, node, count| ValuePart {
             value: Some(Value::abridged(value)),
-            basis: MergeBasis::Sibling(Dot {
-                replica: replica(node),
-                count,
-            }),
+            basis: MergeBasis::Sibling {
+                dot: Dot {
+                    replica: replica(node),
+                    count,
+                },
+                writer: None,
+            },
         };
         assert_eq!(merged.parts(), [sibling("milk", 0, 2), sibling("tea", 1, 1)]);
 

@@ -59,6 +59,13 @@ impl Changes {
         }
     }
 
+    pub(super) fn is_hot(&self, key: &Key) -> bool {
+        match self {
+            Self::Eventual(rumors) => rumors.get(key).is_some_and(|rumor| !rumor.is_removed),
+            Self::Causal(updates) => updates.hot_rumors().iter().any(|item| item.id.key == *key),
+        }
+    }
+
     pub(super) fn hot_rumors(&self, store: &LatticeKVSCore) -> Arc<[Item]> {
         match self {
             Self::Eventual(rumors) => rumors.hot_rumors(store),

@@ -35,6 +35,11 @@ impl EpidemicGossip {
     pub fn hot_count(&self) -> usize {
         self.changes.hot_count()
     }
+
+    /// Whether the replica currently spreads a change of this key.
+    pub(crate) fn has_hot_rumor(&self, key: &Key) -> bool {
+        self.changes.is_hot(key)
+    }
 }
 
 /// The color and the explanation of each kind of message in diagrams.

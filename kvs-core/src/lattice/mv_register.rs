@@ -91,6 +91,11 @@ impl<T: Clone> MvRegister<T> {
         self.versions.iter().map(|(dot, version)| (*dot, &version.value))
     }
 
+    /// Returns the request that has written a current value, if it is known.
+    pub(crate) fn request_of(&self, dot: Dot) -> Option<RequestId> {
+        self.versions.get(&dot)?.by
+    }
+
     /// Returns the clock of all writes seen.
     pub fn context(&self) -> &VectorClock {
         &self.context

@@ -30,6 +30,7 @@ mod part;
 mod people;
 mod picture;
 mod quorums;
+mod rumor;
 mod servers;
 mod shapes;
 mod speech;

@@ -9,11 +9,14 @@ use kvs_process::replication::LogCommand;
 use kvs_process::status::LogEntry;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
+use kvs_sim::Input;
 use kvs_sim::rounds::{Cell, Update};
 use kvs_sim::world::World;
 
 use super::options::StageOptions;
+use super::rumor::Rumor;
 use crate::colors::{Hue, MUTED_HUE, hue_of_client};
+use crate::keyspace::{KeyMove, Keyspace};
 
 /// For how much simulated time a change is highlighted, if the run isn't played in rounds.
 const GLOW_TIME: Span = Span::from_ms(60);
@@ -36,6 +39,8 @@ pub(super) struct ClusterView<'a> {
     /// Since when changes of servers are highlighted. That is the beginning of the current round, if there is one.
     pub(super) recent_since: Option<Time>,
     log_ends: OnceCell<Vec<(NodeId, u64)>>,
+    rumor: OnceCell<Option<Rumor>>,
+    key_moves: OnceCell<Vec<KeyMove>>,
 }
 
 impl<'a> ClusterView<'a> {
@@ -67,6 +72,8 @@ impl<'a> ClusterView<'a> {
                 None => Some(Time::from_us(player.now().as_us().saturating_sub(GLOW_TIME.as_us()))),
             },
             log_ends: OnceCell::new(),
+            rumor: OnceCell::new(),
+            key_moves: OnceCell::new(),
         }
     }
 
@@ -121,6 +128,33 @@ impl<'a> ClusterView<'a> {
         let end_of = |server: &NodeId| Some((*server, self.world.node(*server).status().log?.next_back()?.index));
         let running = self.servers.iter().filter(|server| self.world.is_up(**server));
         self.log_ends.get_or_init(|| running.filter_map(end_of).collect())
+    }
+
+    /// Whether the servers tell which rumors they spread.
+    pub(super) fn has_rumors(&self) -> bool {
+        let tells = |server: &NodeId| self.player.first_world().node(*server).status().has_hot_rumor.is_some();
+        self.servers.first().is_some_and(tells)
+    }
+
+    /// Returns how far the latest write to the latest key has spread, if the store has rumors.
+    pub(super) fn rumor(&self) -> Option<&Rumor> {
+        let write = self.recent_writes.latest_to(self.latest_key?)?;
+        let find = || Rumor::of(write, &self.servers, self.world);
+        self.rumor.get_or_init(find).as_ref()
+    }
+
+    /// Returns the keys that a new shard map moves. The next request changes the subject, so then there are none.
+    pub(super) fn key_moves(&self) -> &[KeyMove] {
+        self.key_moves.get_or_init(|| {
+            let player = self.player;
+            let latest_call = player.history().latest(player.now()).next().map(|latest| latest.called);
+            let inputs = player.past_inputs().iter().rev();
+            let mut since_call = inputs.take_while(|(at, _)| Some(at.time) > latest_call);
+            if !since_call.any(|(_, input)| matches!(input, Input::View { .. })) {
+                return Vec::new();
+            }
+            Keyspace::new(player).map_or_else(Vec::new, |keyspace| keyspace.moves)
+        })
     }
 
     /// Lists nodes by name, as in `Tokyo, Lima and Bob`.

@@ -143,6 +143,6 @@ fn a_dot_with_siblings_has_the_color_of_the_latest_write() {
 
     let stage = drawn(&player, &StageOptions::default());
 
-    assert_eq!(find(&stage, "circle", "dot solid f-hue0").len(), 39);
+    assert_eq!(find(&stage, "circle", "dot hollow f-hue0").len(), 39);
     assert_eq!(find(&stage, "circle", "R2 dot solid f-hue1").len(), 1);
 }

@@ -64,19 +64,70 @@ fn after_merge(options: &str, first: &str, second: &str) -> Vec<String> {
 }
 
 #[test]
-fn siblings_show_their_clocks_and_that_their_writes_are_concurrent() {
+fn siblings_show_their_dots_and_that_their_writes_are_concurrent() {
     let shown = after_merge("", "put x=a", "put x=b");
 
     assert_eq!(
         shown,
         [
             "x = a",
-            "clock R1:1",
+            "dot (R1, 1)",
             "and b",
-            "clock R2:1",
+            "dot (R2, 1)",
             "neither writer saw the other"
         ]
     );
+}
+
+#[test]
+fn siblings_from_one_replica_have_dots_and_no_clocks() {
+    let stage = stage_after(
+        "
+        zoo replicated
+        C1: put x=a -> R1 expect ok
+        C2: put x=b -> R1 expect ok
+        ",
+    );
+
+    assert_eq!(texts(&stage, "R1 values note"), ["dot (R1, 1)", "dot (R1, 2)"]);
+}
+
+#[test]
+fn writes_before_and_after_a_crash_have_different_dots() {
+    let stage = stage_after(
+        "
+        zoo replicated
+        C1: put x=a -> R1 expect ok
+        settle
+        crash R1
+        restart R1
+        C2: put x=b -> R1 expect ok
+        settle
+        ",
+    );
+
+    assert_eq!(texts(&stage, "R2 values note"), ["dot (R1, 1)", "dot (R1′, 1)"]);
+}
+
+#[test]
+fn equal_siblings_name_their_writers() {
+    let shown = after_merge("", "put x=1", "put x=1");
+
+    assert_eq!(shown[..4], ["x = 1", "by C1, dot (R1,1)", "and 1", "by C2, dot (R2,1)"]);
+}
+
+#[test]
+fn a_dom_pair_shows_its_set_and_its_one_clock() {
+    let shown = after_merge("values=dom-pair", "put x=a", "put x=b");
+
+    assert_eq!(shown, ["x = {a, b}", "clock R1:1 R2:1"]);
+}
+
+#[test]
+fn a_deleted_dom_pair_keeps_its_clock() {
+    let shown = after_merge("values=dom-pair", "delete x", "delete x");
+
+    assert_eq!(shown, ["x = ✕ deleted", "clock R1:1 R2:1"]);
 }
 
 #[test]

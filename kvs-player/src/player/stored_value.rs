@@ -2,7 +2,6 @@
 
 use kvs_process::model::{Key, StoredCrdt, VectorClock};
 use kvs_process::process::{NodeId, Server};
-use kvs_process::status::StorageRef;
 use kvs_process::store::Node;
 use kvs_process::time::Time;
 
@@ -59,10 +58,7 @@ impl StoredValue {
 
     fn read(server: &Server, key: &Key) -> Self {
         let clock = server.storage().entry(key).context;
-        let timestamp = match server.storage() {
-            StorageRef::Lattice(entries) => entries.get(key).and_then(StoredCrdt::timestamp),
-            _ => None,
-        };
+        let timestamp = server.storage().crdt(key).and_then(StoredCrdt::timestamp);
         let response = server.read(key);
         let siblings = match response.values() {
             Some(values) if values.len() > 1 => values.iter().map(ToString::to_string).collect(),

@@ -39,6 +39,9 @@ use crate::time::Span;
 /// The function of [`ServerStatus::describe_version`].
 pub type DescribeVersion<'a> = Box<dyn FnOnce(&Key) -> Option<String> + 'a>;
 
+/// The function of [`ServerStatus::has_hot_rumor`].
+pub type HasHotRumor<'a> = Box<dyn FnOnce(&Key) -> bool + 'a>;
+
 /// The protocol state of a server. All fields are optional: a process fills in the fields that apply to it.
 ///
 /// ```
@@ -87,6 +90,9 @@ pub struct ServerStatus<'a> {
     pub spreading: usize,
     /// Whether those updates are rumors, which the server may stop spreading before they have reached all others.
     pub spreads_rumors: bool,
+    /// Tells whether the server is spreading a rumor about a key. With this, the stage shows which servers haven't
+    /// heard of the latest write, which spread it, and which have stopped.
+    pub has_hot_rumor: Option<HasHotRumor<'a>>,
     /// In a sharded store, the server's shard map and the progress of its key handoffs.
     pub shards: Option<ShardStatus<'a>>,
     /// The values that reads are served from, if the server uses a separate copy for reads that may be stale.

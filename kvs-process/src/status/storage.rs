@@ -9,7 +9,7 @@ use core::fmt::Debug;
 
 use crate::data::SortedMap;
 use crate::model::{
-    AnyMachine, KVSOperation, KVSResponse, Key, KeyEntry, StateMachine, StoredCrdt, VectorClock, Versioned,
+    AnyMachine, KVSOperation, KVSResponse, Key, KeyEntry, StateMachine, StoredCrdt, ValuePart, VectorClock, Versioned,
 };
 
 /// The storage of a replica whose values are CRDTs.
@@ -111,6 +111,17 @@ impl<'a> StorageRef<'a> {
             context: VectorClock::default(),
             version: None,
         }
+    }
+
+    /// Returns the parts of a key's value that a merge compares. Only CRDTs have any.
+    pub fn parts(self, key: &Key) -> Vec<ValuePart> {
+        self.crdt(key).map(StoredCrdt::parts).unwrap_or_default()
+    }
+
+    /// Returns the state of a key, if the values are CRDTs.
+    pub fn crdt(self, key: &Key) -> Option<&'a StoredCrdt> {
+        let Self::Lattice(store) = self else { return None };
+        store.get(key)
     }
 
     /// Returns the keys that have a value, as text: `x = 1`, or `x = {1, 2}`.

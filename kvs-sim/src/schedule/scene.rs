@@ -78,6 +78,8 @@ impl SceneHeader {
     pub const NO_OP: &str = "no-op";
     /// The fields that a server's status card can show in every store. `disk` shows whether all writes are synced.
     pub const COMMON_CARD_FIELDS: [&str; 5] = ["term", "log", "values", "tally", "disk"];
+    /// The field that says whether a server has heard of the latest write, and still spreads it as a rumor.
+    pub const RUMORS: &str = "rumors";
     /// The maximum number of settings and sliders in a scene, taken together.
     pub const CONTROLS_MAX: usize = 2;
 

@@ -1,5 +1,6 @@
 //! The status of a [`DirectServer`], and its waits: for causal dependencies, and for keys that move between shards.
 
+use alloc::boxed::Box;
 use alloc::vec::Vec;
 
 use kvs_process::message::Label;
@@ -35,6 +36,9 @@ impl DirectServer {
             status.waiting += gossip.updates().map_or(0, gossip::Updates::waiting);
             status.spreading = gossip.hot_count();
             status.spreads_rumors = gossip.spreads_rumors();
+            if gossip.spreads_rumors() {
+                status.has_hot_rumor = Some(Box::new(|key| gossip.has_hot_rumor(key)));
+            }
             status.tombstones = gossip.dormant().keys().collect();
             status = status.with_fields(|| gossip.fields());
         }

@@ -44,10 +44,15 @@ const WIDE_STAGE_MIN: f64 = 900.0;
 const HEADING_HEIGHT: f64 = 22.0;
 /// No more servers than this get cards.
 const CARDS_MAX: usize = 24;
+const EXTRA_LINES_OF_SHARDS: usize = 2;
 /// The share of a pill's room that a street needs. A pill only passes through there, and may overlap the cards.
 const STREET_SHARE: f64 = 0.45;
 /// The room in front of the people, if the servers are dots.
 const DOT_AISLE: f64 = 30.0;
+/// The room above the dots for the legend of a rumor.
+const LEGEND_HEIGHT: f64 = 16.0;
+/// The room around the dots, for the rays of those that spread a rumor.
+const RAYS_MARGIN: f64 = 8.0;
 const GRID_CORNER_RADIUS: f64 = 12.0;
 const RING_CORNER_RADIUS: f64 = 14.0;
 /// How far messages keep to the right of their link if others come the opposite way, as a share of a pill's room.
@@ -65,6 +70,8 @@ pub(super) struct Layout {
     pub(super) headed_columns: Vec<Vec<NodeId>>,
     /// The servers of each site, if each site has a row of the grid.
     pub(super) sites: Vec<Vec<NodeId>>,
+    /// The row for the legend, if the servers are dots that spread rumors.
+    pub(super) legend: Option<Area>,
     pattern: Pattern,
     flow: Flow,
     needs: Vec<(Role, Needs)>,
@@ -114,14 +121,7 @@ impl Layout {
         let seating = Seating::new(view, usable, whole);
         let flow = seating.flow;
         let usable = flow.area_from_screen(usable);
-        let needs = needs_by_role(view);
-        let placer = Placer {
-            view,
-            needs: &needs,
-            flow,
-            room: usable.widened(-seating.thickness(), 0.0),
-        };
-        let mut placement = placer.best();
+        let (needs, mut placement) = place_servers(view, flow, usable.widened(-seating.thickness(), 0.0));
 
         // People stay at the thumb on a narrow stage. On a wide one, the whole cluster moves to the middle.
         let shift = placement.shift_to_middle(usable, !view.people.is_empty());
@@ -143,6 +143,7 @@ impl Layout {
             seats,
             headed_columns: placement.headed_columns(flow),
             sites: placement.sites(view),
+            legend: (placement.scale.is_none() && view.has_rumors()).then(|| legend_row(whole)),
             pattern: placement.pattern,
             flow,
             needs,
@@ -280,8 +281,17 @@ impl Placer<'_> {
         Placement {
             scale: None,
             pattern: Pattern::Dots,
-            areas: dots::place(config, servers, self.room.widened(-DOT_AISLE, 0.0)),
+            areas: dots::place(config, servers, self.room_for_dots()),
         }
+    }
+
+    fn room_for_dots(&self) -> Area {
+        let mut room = self.flow.area_to_screen(self.room.widened(-DOT_AISLE, 0.0));
+        if self.view.has_rumors() {
+            room = room.shrunk(RAYS_MARGIN);
+            room.top += LEGEND_HEIGHT;
+        }
+        self.flow.area_from_screen(room)
     }
 
     fn in_ring(&self, scale: Scale) -> Option<Placement> {
@@ -373,6 +383,42 @@ impl Placement {
         let sites = (0..grid.rows.len()).map(site);
         sites.filter(|site| blocks.has_sites && !site.is_empty()).collect()
     }
+}
+
+/// Chooses the rows of the cards, and places the servers in the `room`, which is in flow coordinates.
+fn place_servers(view: &ClusterView<'_>, flow: Flow, room: Area) -> (Vec<(Role, Needs)>, Placement) {
+    let place = |needs: Vec<(Role, Needs)>| {
+        let placer = Placer {
+            view,
+            needs: &needs,
+            flow,
+            room,
+        };
+        let placement = placer.best();
+        (needs, placement)
+    };
+    let (needs, placement) = place(needs_by_role(view));
+
+    // On a phone, shards stand side by side on narrow cards. Those get more rows for the keys that a join would move,
+    // unless that makes them smaller in any other way.
+    let may_grow = view.config.sharding.as_ref().is_some_and(|shards| shards.spares > 0);
+    if flow.is_upward && may_grow && view.config.shard_size() == Some(1) {
+        let mut taller = needs.clone();
+        for (_, of_role) in &mut taller {
+            of_role.extra_value_lines = EXTRA_LINES_OF_SHARDS;
+        }
+        let (taller, taller_placement) = place(taller);
+        if taller_placement.scale == placement.scale {
+            return (taller, taller_placement);
+        }
+    }
+    (needs, placement)
+}
+
+fn legend_row(whole: Area) -> Area {
+    let mut row = whole.shrunk(MARGIN / 2.0);
+    row.bottom = row.top + LEGEND_HEIGHT;
+    row
 }
 
 /// Returns the servers in their order on a ring. If a scene sends a person to one server, that stands next to her.

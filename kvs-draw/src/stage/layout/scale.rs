@@ -52,7 +52,7 @@ pub(super) const SCALES: &[Scale] = &[
 ];
 
 /// One size of cards, with the room that messages need between them.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(crate) struct Scale {
     pub(crate) font_size: f64,
     width_ems: f64,
@@ -140,6 +140,8 @@ pub(super) struct Needs {
     /// Whether the author of a scene has asked for those fields.
     are_fields_chosen: bool,
     is_log_chosen: bool,
+    /// The rows for values beyond those that the scale has.
+    pub(super) extra_value_lines: usize,
 }
 
 impl Needs {
@@ -268,7 +270,9 @@ impl Scale {
             };
         }
         card.field_lines = needs.fields;
-        card.value_lines = self.value_lines(needs);
+        if needs.has_values {
+            card.value_lines = self.value_lines(needs) + needs.extra_value_lines;
+        }
         card
     }
 
@@ -294,7 +298,6 @@ impl Scale {
         let has_other_rows = needs.has_log || needs.fields > 1;
         let is_small = self.font_size <= SMALL_CARD_FONT_SIZE;
         match self.detail {
-            _ if !needs.has_values => 0,
             Detail::Ample if has_other_rows && (needs.term_ems > 0.0 || !needs.has_log) => 2,
             _ if has_other_rows => 1,
             _ if needs.has_peers_with_log && is_small => 1,

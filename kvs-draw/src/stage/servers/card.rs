@@ -1,16 +1,18 @@
 //! Fills the rows of a server's card.
 
 use kvs_sim::rounds::Cell;
+use kvs_sim::schedule::SceneHeader;
 
 use super::contents::Contents;
+use super::moves::MovingKeys;
 use super::pen::{Pen, Rows};
-use super::values::Line;
-use super::{log, tally};
+use super::values::{Line, Values};
+use super::{log, rumor, tally};
 use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue_of_term};
-use crate::geometry::{Area, point};
+use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
 use crate::stage::layout::{CROWN_EMS, is_chain};
-use crate::stage::shapes::{Anchor, Phrase, group, path, text_width};
+use crate::stage::shapes::{Anchor, FONT_SIZE_MIN, Phrase, group, path, text_width};
 use crate::stage::style::{Class, Styled};
 
 /// A crown around the origin.
@@ -32,9 +34,12 @@ pub(super) fn draw(pen: Pen<'_>, contents: &Contents<'_>, has_heading: bool) -> 
         elements: Vec::new(),
         fault: contents.fault(),
         activity: contents.activity(),
+        rumor_words: Vec::new(),
+        free_row: None,
     };
     let beside_name = card.add_name();
     if pen.view.world.is_up(pen.server) {
+        let beside_name = card.add_rumor_sign(beside_name);
         let free_room = card.add_rank(beside_name);
         card.add_state();
         if let Some(room) = free_room {
@@ -55,6 +60,10 @@ struct Card<'a> {
     fault: Option<String>,
     /// The ways to say what the server is busy with, until one has found a place.
     activity: Vec<String>,
+    /// The ways to say what the sign of a rumor means, if the card has one without a field.
+    rumor_words: Vec<String>,
+    /// A row for values that has stayed empty.
+    free_row: Option<Area>,
 }
 
 impl Card<'_> {
@@ -104,15 +113,49 @@ impl Card<'_> {
         Some(beside)
     }
 
-    /// Puts a remark that has found no row `beside` the name, or else the server's kind.
+    /// Adds the sign for the server's part in a rumor. Returns the room `beside` the name that is left.
+    fn add_rumor_sign(&mut self, mut beside: Area) -> Area {
+        let Pen { view, server, shape } = self.pen;
+        let chosen = &view.options.card_fields;
+        if chosen.iter().all(|field| field != SceneHeader::RUMORS) && !chosen.is_empty() {
+            return beside;
+        }
+        let Some(news) = view.rumor() else { return beside };
+        let Some(state) = news.state_of(server) else {
+            return beside;
+        };
+
+        let (at, taken) = self.place_of_sign(beside, rumor::SIGN_EMS * shape.font_size);
+        let sign = rumor::sign(state, rumor::hue(view, news), at, shape.font_size);
+        self.elements.push(sign.key("rumor sign"));
+        if chosen.is_empty() {
+            self.rumor_words = rumor::wordings(state).into();
+        }
+        beside.left += taken;
+        beside
+    }
+
+    /// Puts a remark that has found no row `beside` the name, or else the server's kind. The words for a rumor take
+    /// whatever room is left.
     fn add_leftovers(&mut self, beside: Area, has_heading: bool) {
-        if self.pen.shape.footer_lines == 0 && self.add_remark(beside, Anchor::End) {
-            return;
+        let has_remark = self.pen.shape.footer_lines == 0 && self.add_remark(beside, Anchor::End);
+        let is_taken = has_remark || (!has_heading && self.add_kind(beside));
+
+        let mut rooms = (!is_taken).then_some(beside).into_iter().chain(self.free_row);
+        let words = rooms.find_map(|room| self.pen.small_print(&self.rumor_words, MUTED_HUE, room, Anchor::Start));
+        if let Some(words) = words {
+            self.add("rumor", words);
         }
-        let kind = if has_heading { None } else { self.contents.kind() };
-        if let Some(drawn) = self.pen.small_print(kind.as_slice(), MUTED_HUE, beside, Anchor::End) {
-            self.add("kind", drawn);
-        }
+    }
+
+    /// Returns whether the server has a kind, and it fits.
+    fn add_kind(&mut self, room: Area) -> bool {
+        let kind = self.contents.kind();
+        let Some(drawn) = self.pen.small_print(kind.as_slice(), MUTED_HUE, room, Anchor::End) else {
+            return false;
+        };
+        self.add("kind", drawn);
+        true
     }
 
     /// Says that the server is down. Its data is hidden, so a shard also says if it has the key that was asked for.
@@ -135,15 +178,20 @@ impl Card<'_> {
         self.add("fault", crashed.draw_within(rest, shape.font_size, Anchor::Middle));
     }
 
-    /// Adds a crown at the start of the `room`, or else on top of the card. Returns the width that it takes there.
-    fn add_crown(&mut self, room: Area) -> f64 {
-        let shape = self.pen.shape;
-        let width = CROWN_EMS * shape.font_size;
-        let (at, taken) = if width <= room.width() {
+    /// Places a sign at the start of the `room`, or else on top of the card. Also returns the width that it takes of
+    /// the room.
+    fn place_of_sign(&self, room: Area, width: f64) -> (Point, f64) {
+        if width <= room.width() {
             (point(room.left + width / 2.0, room.middle().y), width)
         } else {
-            (point(0.0, -shape.size().y / 2.0 - width / 4.0), 0.0)
-        };
+            (point(0.0, -self.pen.shape.size().y / 2.0 - width / 4.0), 0.0)
+        }
+    }
+
+    /// Adds a crown, and returns the width that it takes of the `room`.
+    fn add_crown(&mut self, room: Area) -> f64 {
+        let width = CROWN_EMS * self.pen.shape.font_size;
+        let (at, taken) = self.place_of_sign(room, width);
         let scale = format!("scale({:.2})", width / CROWN_WIDTH);
         let crown = path(Class::Shape, CROWN_PATH).with("transform", scale);
         self.elements.push(group(Class::Crown, at).key("crown").child(crown));
@@ -211,13 +259,41 @@ impl Card<'_> {
                 self.add_lines("field", &fields, 0, fields.len());
             }
             if shape.value_lines > 0 {
-                let (lines, left_out) = values.lines(shape.value_lines);
-                self.add_lines("values", &lines, left_out, shape.value_lines);
+                self.add_values(&values);
             }
         }
         if shape.footer_lines > 0 {
             self.add_footer();
         }
+    }
+
+    fn add_values(&mut self, values: &Values<'_>) {
+        let shape = self.pen.shape;
+        let Some(moving) = MovingKeys::of(values) else {
+            let (lines, left_out) = values.lines(shape.value_lines);
+            return self.add_lines("values", &lines, left_out, shape.value_lines);
+        };
+        match moving
+            .lines(shape.value_lines)
+            .filter(|lines| self.has_room_for_notes(lines))
+        {
+            Some(lines) => self.add_lines("values", &lines, 0, shape.value_lines),
+            None => {
+                let room = self.rows.next(shape.value_lines as f64 * shape.line_height());
+                self.add("values", moving.draw_names(room, shape.small_font_size()));
+            }
+        }
+    }
+
+    /// Whether each of these values can have its note, either below or beside it.
+    fn has_room_for_notes(&self, lines: &[Line]) -> bool {
+        let shape = self.pen.shape;
+        let size = shape.small_font_size();
+        let fits_beside = |line: &Line| {
+            let note = Phrase::new().muted(line.notes.last().map_or("", String::as_str));
+            phrase_of(line).width(size) + NOTE_GAP + note.width(size) <= shape.width - 2.0 * shape.padding()
+        };
+        rows_with_notes(lines) <= shape.value_lines || lines.iter().all(fits_beside)
     }
 
     /// On a card with a single line, puts a tally in the place of the value while rounds play. Returns whether it does.
@@ -249,8 +325,7 @@ impl Card<'_> {
         let shape = self.pen.shape;
         let mut rows: Vec<Area> = (0..row_count).map(|_| self.rows.next(shape.line_height())).collect();
         rows.reverse();
-        let noted = lines.iter().filter(|line| !line.notes.is_empty()).count();
-        let has_note_rows = lines.len() + noted <= row_count;
+        let has_note_rows = rows_with_notes(lines) <= row_count;
         let size = if topic == "values" {
             VALUE_FACTOR * shape.font_size
         } else {
@@ -279,8 +354,9 @@ impl Card<'_> {
 
         if let Some(&last) = rows.first()
             && shape.footer_lines == 0
+            && !self.add_remark(last, Anchor::Start)
         {
-            self.add_remark(last, Anchor::Start);
+            self.free_row = Some(last);
         }
     }
 
@@ -296,7 +372,11 @@ impl Card<'_> {
         // A long value is cut off behind its key, unless that would leave little of it.
         let is_label_long = Phrase::new().muted(&line.label).width(small) > row.width() / 3.0;
         if is_label_long && phrase.width(small) > row.width() {
-            phrase = Phrase::new().value(&line.value, line.hue);
+            phrase = with_value(Phrase::new(), line);
+        }
+        // Only the last part of a phrase can be cut off, so a long set must be a single part.
+        if !line.elements.is_empty() && phrase.width(FONT_SIZE_MIN) > row.width() {
+            phrase = Phrase::new().strong(&line.value);
         }
 
         // The note says what a merge decides by, so the value rather shrinks than leaves no room for it.
@@ -354,6 +434,23 @@ impl Card<'_> {
     }
 }
 
+/// Returns how many rows these lines take if each note has its own.
+fn rows_with_notes(lines: &[Line]) -> usize {
+    lines.len() + lines.iter().filter(|line| !line.notes.is_empty()).count()
+}
+
 fn phrase_of(line: &Line) -> Phrase {
-    Phrase::new().plain(&line.label, Hue::None).value(&line.value, line.hue)
+    with_value(Phrase::new().plain(&line.label, Hue::None), line)
+}
+
+/// Appends the value of a line. Each element of a set has its own color.
+fn with_value(mut phrase: Phrase, line: &Line) -> Phrase {
+    if line.elements.is_empty() {
+        return phrase.value(&line.value, line.hue);
+    }
+    for (index, (element, hue)) in line.elements.iter().enumerate() {
+        let before = if index == 0 { "{" } else { ", " };
+        phrase = phrase.plain(before, Hue::None).value(element, *hue);
+    }
+    phrase.plain("}", Hue::None)
 }

@@ -10,6 +10,7 @@ use kvs_sim::words::term_words;
 use super::description::describe_activity;
 use super::values::{Values, hash_words};
 use crate::colors::{Hue, MUTED_HUE};
+use crate::stage::rumor::RumorState;
 use crate::stage::view::ClusterView;
 
 /// One server at the current moment.
@@ -61,6 +62,10 @@ impl<'a> Contents<'a> {
             .chain(values)
             .map(|value| self.view.hue_of_value(key, value));
         hues.find(|hue| *hue != MUTED_HUE)
+    }
+
+    pub(super) fn rumor_state(&self) -> Option<RumorState> {
+        self.view.rumor()?.state_of(self.id)
     }
 
     /// Describes what the reader has done to a server that is still running.

@@ -4,10 +4,12 @@ use kvs_player::{queue_length, term_or_activity};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::status::{EntryState, LogEntry, ShardStatus, StatusSnapshot};
 use kvs_process::store::ClusterConfig;
-use kvs_sim::words::counted;
+use kvs_sim::words::{counted, list};
 use kvs_sim::world::World;
 
+use super::moves::moves_of;
 use crate::disk_view;
+use crate::stage::rumor::RumorState;
 use crate::stage::view::ClusterView;
 
 /// The shortest request queue that is shown. A shorter one would flicker with every request.
@@ -37,6 +39,30 @@ pub(super) fn describe_activity(view: &ClusterView<'_>, server: NodeId) -> Optio
 fn hot_rumors(view: &ClusterView<'_>, server: NodeId) -> Option<String> {
     let count = view.world.node(server).status().spreading;
     (count > 0 && view.config.replication().gossips()).then(|| counted(count, "hot rumor"))
+}
+
+/// Says which part a server has in the rumor of the latest write. The text starts with a space.
+fn describe_rumor(view: &ClusterView<'_>, server: NodeId) -> Option<String> {
+    let rumor = view.rumor()?;
+    let verb = match rumor.state_of(server)? {
+        RumorState::Unheard => "hasn't heard",
+        RumorState::Spreading => "spreads",
+        RumorState::Stopped => "has stopped spreading",
+    };
+    Some(format!(" It {verb} the latest rumor about {}.", rumor.write.key))
+}
+
+/// Says which keys a new shard map moves to a server, or away from it. Each sentence starts with a space.
+fn describe_moves(view: &ClusterView<'_>, server: NodeId) -> String {
+    let mut words = String::new();
+    for moved in moves_of(view, server) {
+        let keys = match moved.keys.len() {
+            ..=LISTED_MAX => list(moved.keys.iter().map(ToString::to_string).collect()),
+            count => counted(count, "key"),
+        };
+        words += &format!(" Moving {}: {keys}.", moved.route());
+    }
+    words
 }
 
 fn has_unsynced_values(world: &World, node: NodeId) -> bool {
@@ -82,9 +108,11 @@ pub(super) fn describe_server(view: &ClusterView<'_>, server: NodeId) -> String 
     if let Some(status) = node.status().snapshot() {
         words += &describe_protocol(&status);
     }
+    words.extend(describe_rumor(view, server));
     if let Some(rumors) = hot_rumors(view, server) {
         words += &format!(" It has {rumors}.");
     }
+    words += &describe_moves(view, server);
     if let Some(unsynced) = disk_view::describe_unsynced(world.disk(server)) {
         words += &format!(" On its disk: {unsynced}.");
     }

@@ -1,14 +1,17 @@
 //! Draws the servers.
 //!
 //! A server is a [`card`] with its name, its term, its [`log`], its [`values`] and its [`tally`]. On the card's border
-//! are the power button, a timer and a [`clock`]. In a crowded cluster, a server is only a dot.
+//! are the power button, a timer and a [`clock`]. In a crowded cluster, a server is only a dot. Both show its part in a
+//! [`rumor`]. After a change of the shard map, a card shows which keys it gains or loses ([`moves`]).
 
 mod card;
 mod clock;
 mod contents;
 mod description;
 mod log;
+mod moves;
 mod pen;
+mod rumor;
 mod standalone;
 mod tally;
 mod values;
@@ -27,11 +30,12 @@ pub(crate) use self::standalone::ServerCard;
 use super::frame::Frame;
 use super::labels::{Labels, Reach};
 use super::layout::CardShape;
+use super::rumor::RumorState;
 use super::shapes::{TabStop, button, circle, group, hit_circle, line, path, path_dot, polyline, rect};
 use super::style::{Class, Styled};
 use super::token::Token;
 use super::view::ClusterView;
-use crate::colors::QUEUE_HUE;
+use crate::colors::{MUTED_HUE, QUEUE_HUE};
 use crate::floor_to_usize;
 use crate::geometry::{Area, Point, Segment, point};
 use crate::markup::Element;
@@ -71,11 +75,7 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
             elements.extend(server.clock(labels));
         } else {
             has_dots = true;
-            let mut dot = circle(Class::Body, area.width() / 2.0).class(Class::Dot);
-            if let Some(hue) = server.contents.hue_of_value() {
-                dot = dot.class(Class::Solid).hue(hue);
-            }
-            elements.push(node.child(hit_circle(area.width())).child(dot));
+            elements.push(node.child(hit_circle(area.width())).children(server.dot()));
             if view.active.contains(&id) && view.active.len() <= 2 * NAMED_DOTS_MAX {
                 let above = area.at(point(0.0, -1.0)) - point(0.0, 10.0);
                 labels.add(&Token::muted(view.name(id).into()), above, Reach::Exact);
@@ -83,11 +83,19 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
         }
     }
 
+    if let Some(row) = layout.legend
+        && let Some(rumor) = view.rumor()
+    {
+        labels.reserve(row);
+        elements.push(rumor::legend(view, rumor, row));
+    }
     if has_dots
         && view.config.shard_size().is_none_or(|size| size == 1)
         && let Some(count) = count_copies(view)
     {
-        labels.add(&Token::muted(count), layout.whole.at(point(0.8, -1.0)), Reach::Far);
+        let below_legend = layout.legend.map_or(0.0, |row| row.bottom);
+        let corner = layout.whole.at(point(0.8, -1.0)) + point(0.0, below_legend);
+        labels.add(&Token::muted(count), corner, Reach::Far);
     }
     elements
 }
@@ -138,6 +146,20 @@ impl ServerDrawing<'_> {
         elements.extend(card::draw(pen, &self.contents, has_heading));
         elements.extend(self.timer(body));
         elements
+    }
+
+    /// Draws the server as a dot around the origin, in the color of its value.
+    fn dot(&self) -> Vec<Element> {
+        let radius = self.area.width() / 2.0;
+        let dot = circle(Class::Body, radius).class(Class::Dot);
+        let value_hue = self.contents.hue_of_value();
+        let hue = value_hue.unwrap_or(MUTED_HUE);
+        match self.contents.rumor_state() {
+            Some(RumorState::Unheard) => vec![dot.class(Class::Hollow).hue(hue)],
+            Some(RumorState::Spreading) => vec![dot.class(Class::Solid).hue(hue), rumor::rays(radius).hue(hue)],
+            None if value_hue.is_none() => vec![dot],
+            Some(RumorState::Stopped) | None => vec![dot.class(Class::Solid).hue(hue)],
+        }
     }
 
     /// Draws a dot for each queued request on the card's bottom edge, as far as they fit there.

@@ -1,18 +1,22 @@
 //! Turns the data of a server into lines for its card, each with what a merge or a shard map decides by.
 
 use kvs_player::writes_at;
-use kvs_process::model::{HybridTimestamp, KVSResponse, Key, MergeBasis, StoredCrdt, Value, ValuePart, VectorClock};
+use kvs_process::model::{Dot, HybridTimestamp, KVSResponse, Key, MergeBasis, Value, ValuePart, VectorClock};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::map::ShardMap;
-use kvs_process::status::{Field, FieldValue, StorageRef};
+use kvs_process::status::{Field, FieldValue};
 use kvs_sim::rounds::Cell;
+use kvs_sim::schedule::SceneHeader;
 use kvs_sim::words::field_words;
 
 use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue_of_term};
+use crate::stage::rumor::RumorState;
 use crate::stage::view::{ClusterView, entry_words};
 
 /// No card has room for more keys than this, so the others aren't even read.
 const KEYS_MAX: usize = 4;
+/// Stands for the value of a field that has none.
+const UNSET: &str = "–";
 
 /// One line of a card, such as `cart = milk`.
 pub(super) struct Line {
@@ -20,9 +24,25 @@ pub(super) struct Line {
     pub(super) label: String,
     pub(super) value: String,
     pub(super) hue: Hue,
+    /// If the value is a set: its elements, each with the color of its writer.
+    pub(super) elements: Vec<(String, Hue)>,
     /// The ways to write the small print after the value, from the most detailed to the shortest.
     pub(super) notes: Vec<String>,
     pub(super) cell: Cell,
+}
+
+impl Line {
+    /// Creates the line of a field, such as `disk: synced`.
+    fn of_field(name: &str, value: &str, hue: Hue) -> Self {
+        Self {
+            label: format!("{name}: "),
+            value: value.into(),
+            hue,
+            elements: Vec::new(),
+            notes: Vec::new(),
+            cell: Cell::Field(name.into()),
+        }
+    }
 }
 
 /// The data of one server.
@@ -33,14 +53,20 @@ pub(super) struct Values<'a> {
 }
 
 impl Values<'_> {
-    /// Returns at most `lines_max` lines, and the number of those that it leaves out.
-    pub(super) fn lines(&self, lines_max: usize) -> (Vec<Line>, usize) {
+    /// Returns the keys that have a value or a tombstone.
+    pub(super) fn keys(&self) -> Vec<Key> {
         let mut keys = self.server.storage().keys();
         for deleted in self.server.status().tombstones {
             if !keys.contains(deleted) {
                 keys.push(deleted.clone());
             }
         }
+        keys
+    }
+
+    /// Returns at most `lines_max` lines, and the number of those that it leaves out.
+    pub(super) fn lines(&self, lines_max: usize) -> (Vec<Line>, usize) {
+        let keys = self.keys();
 
         // The keys that the reader cares about are the last to be left out, but all keep their order.
         let mut ranked: Vec<usize> = (0..keys.len()).collect();
@@ -100,8 +126,10 @@ impl Values<'_> {
     /// Whether the server keeps several values of the latest key, because none of their writes has seen another.
     pub(super) fn has_siblings(&self) -> bool {
         let Some(key) = self.view.latest_key else { return false };
-        let parts = parts_of(self.server, key);
-        parts.iter().any(|part| matches!(part.basis, MergeBasis::Sibling(_)))
+        let parts = self.server.storage().parts(key);
+        parts
+            .iter()
+            .any(|part| matches!(part.basis, MergeBasis::Sibling { .. }))
     }
 
     /// Whether the server has nothing under the key that a client has used last.
@@ -111,21 +139,49 @@ impl Values<'_> {
     }
 
     fn merged_lines(&self, key: &Key) -> Option<Vec<Line>> {
-        let parts = parts_of(self.server, key);
-        if parts.is_empty() || self.server.held_back(key).is_some() {
-            return None;
+        let parts = self.server.storage().parts(key);
+        let first = parts.first().filter(|_| self.server.held_back(key).is_none())?;
+        if first.value.is_some() && matches!(first.basis, MergeBasis::ClockOfSet(_)) {
+            return Some(vec![Line {
+                notes: self.basis_words(key, &first.basis),
+                ..self.set_line(key, &parts)
+            }]);
         }
-        let lines = parts.iter().map(|part| {
-            let line = match &part.value {
-                Some(value) => self.line(key, value),
-                None => self.missing(key),
-            };
-            Line {
-                notes: self.basis_words(key, &part.basis),
-                ..line
-            }
-        });
-        Some(lines.collect())
+        Some(parts.iter().map(|part| self.part_line(key, part, &parts)).collect())
+    }
+
+    /// Returns one line for all elements of a set, such as `cart = {eggs, milk}`.
+    fn set_line(&self, key: &Key, parts: &[ValuePart]) -> Line {
+        let values = parts.iter().filter_map(|part| part.value.as_ref());
+        let words: Vec<&str> = values.clone().map(Value::as_str).collect();
+        let colored = values.map(|value| (value.to_string(), self.view.hue_of_value(key, value)));
+        Line {
+            elements: colored.collect(),
+            ..self.labeled(key, format!("{{{}}}", words.join(", ")), Hue::None)
+        }
+    }
+
+    /// Returns the line for one of `all` parts of a key.
+    fn part_line(&self, key: &Key, part: &ValuePart, all: &[ValuePart]) -> Line {
+        let mut line = match &part.value {
+            Some(value) => self.line(key, value),
+            None => self.missing(key),
+        };
+        line.notes = self.basis_words(key, &part.basis);
+
+        // Siblings with equal values differ only in who has written them.
+        if let MergeBasis::Sibling {
+            dot,
+            writer: Some(writer),
+        } = part.basis
+            && all.iter().any(|other| other != part && other.value == part.value)
+        {
+            let name = self.view.name(writer);
+            let [_, dot] = self.dot_words(dot);
+            line.notes = vec![format!("by {name}, dot {dot}"), format!("by {name}"), name.into()];
+            line.hue = self.view.hue_of(writer);
+        }
+        line
     }
 
     fn plain_lines(&self, key: &Key) -> Vec<Line> {
@@ -146,7 +202,7 @@ impl Values<'_> {
         }
     }
 
-    fn line(&self, key: &Key, value: &Value) -> Line {
+    pub(super) fn line(&self, key: &Key, value: &Value) -> Line {
         self.labeled(key, value.to_string(), self.view.hue_of_value(key, value))
     }
 
@@ -171,6 +227,7 @@ impl Values<'_> {
             },
             value,
             hue,
+            elements: Vec::new(),
             notes: Vec::new(),
             cell: Cell::Key(key.to_string()),
         }
@@ -178,14 +235,13 @@ impl Values<'_> {
 
     fn basis_words(&self, key: &Key, basis: &MergeBasis) -> Vec<String> {
         match basis {
-            MergeBasis::Clock(clock) => {
+            MergeBasis::Clock(clock) | MergeBasis::ClockOfSet(clock) => {
                 let [long, short] = self.per_replica(&self.entries_of(clock), " ", |count| format!(":{count}"));
-                vec![format!("clock {long}"), long, short]
+                vec![format!("clock {long}"), format!("clock {short}"), short]
             }
-            MergeBasis::Sibling(dot) => {
-                let entry = [(dot.replica.node, dot.count.into())];
-                let [long, short] = self.per_replica(&entry, " ", |count| format!(":{count}"));
-                vec![format!("clock {long}"), long, short]
+            MergeBasis::Sibling { dot, .. } => {
+                let [long, short] = self.dot_words(*dot);
+                vec![format!("dot {long}"), format!("dot {short}"), short]
             }
             MergeBasis::Counts(counts) => self.per_replica(counts, ", ", |count| format!(" {count:+}")).into(),
             MergeBasis::Timestamp(timestamp) => {
@@ -204,6 +260,16 @@ impl Values<'_> {
                 ]
             }
         }
+    }
+
+    /// Writes a dot as the book does, `(Berlin, 2)`, and with an initial. A replica that has crashed counts from 1
+    /// again, so its name gets a prime for each crash.
+    fn dot_words(&self, Dot { replica, count }: Dot) -> [String; 2] {
+        let primes = "′".repeat(replica.incarnation as usize);
+        [
+            format!("({}{primes}, {count})", self.view.name(replica.node)),
+            format!("({}{primes},{count})", self.view.initials(replica.node)),
+        ]
     }
 
     /// Says whether the timestamp of a key would lose or win a merge, if another server has a different one.
@@ -252,7 +318,9 @@ impl Values<'_> {
         }
         let line_of = |word: &String| match offered.iter().find(|field| field.is_named(word)) {
             Some(field) => Some(self.field_line(field)),
-            None => (word == "disk").then(|| self.disk_line()),
+            None if word == "disk" => Some(self.disk_line()),
+            None if word == SceneHeader::RUMORS => Some(self.rumor_line()),
+            None => None,
         };
 
         // The author can't choose a field that the server only has for a while.
@@ -263,28 +331,25 @@ impl Values<'_> {
 
     fn disk_line(&self) -> Line {
         let disk = self.view.world.disk(self.id);
-        let (value, hue) = if disk.last_write() > disk.durable() {
-            ("behind", BAD_HUE)
+        if disk.last_write() > disk.durable() {
+            Line::of_field("disk", "behind", BAD_HUE)
         } else {
-            ("synced", MUTED_HUE)
-        };
-        Line {
-            label: "disk: ".into(),
-            value: value.into(),
-            hue,
-            notes: Vec::new(),
-            cell: Cell::Field("disk".into()),
+            Line::of_field("disk", "synced", MUTED_HUE)
         }
     }
 
-    fn field_line(&self, field: &Field) -> Line {
-        let mut line = Line {
-            label: format!("{}: ", field.name),
-            value: "–".into(),
-            hue: MUTED_HUE,
-            notes: Vec::new(),
-            cell: Cell::Field(field.name.into()),
+    fn rumor_line(&self) -> Line {
+        let (words, hue) = match self.view.rumor().and_then(|rumor| rumor.state_of(self.id)) {
+            Some(RumorState::Unheard) => ("not heard", MUTED_HUE),
+            Some(RumorState::Spreading) => ("spreads it", Hue::None),
+            Some(RumorState::Stopped) => ("lost interest", Hue::None),
+            None => (UNSET, MUTED_HUE),
         };
+        Line::of_field("rumor", words, hue)
+    }
+
+    fn field_line(&self, field: &Field) -> Line {
+        let mut line = Line::of_field(field.name, UNSET, MUTED_HUE);
         match &field.value {
             None => {}
             Some(FieldValue::Entry(entry)) => {
@@ -337,17 +402,9 @@ pub(super) fn hash_words(view: &ClusterView<'_>, server: NodeId, map: &ShardMap,
     }
 }
 
-/// Returns the parts of a key's value that a merge compares. Only a server that stores lattices has any.
-fn parts_of(server: &Server, key: &Key) -> Vec<ValuePart> {
-    match server.storage() {
-        StorageRef::Lattice(stored) => stored.get(key).map(StoredCrdt::parts).unwrap_or_default(),
-        StorageRef::Machine(_) | StorageRef::Versioned(_) => Vec::new(),
-    }
-}
-
 /// Returns the timestamp of a key, if it has a single one.
 fn timestamp_of(server: &Server, key: &Key) -> Option<HybridTimestamp> {
-    match &parts_of(server, key)[..] {
+    match &server.storage().parts(key)[..] {
         [only] if let MergeBasis::Timestamp(timestamp) = only.basis => Some(timestamp),
         _ => None,
     }

@@ -19,8 +19,15 @@ pub struct ValuePart {
 pub enum MergeBasis {
     /// The writes that this version has seen, including its own.
     Clock(VectorClock),
-    /// The ID of the write, for one of several values of which none has seen another. They share one clock.
-    Sibling(Dot),
+    /// The clock of a whole set, which all of its elements share.
+    ClockOfSet(VectorClock),
+    /// One of several writes of which none has seen another.
+    Sibling {
+        /// The name of the write. Unlike a clock, it doesn't say what the write has seen.
+        dot: Dot,
+        /// The client that has made the write, if the value records that.
+        writer: Option<NodeId>,
+    },
     /// The time of the write, if the last write wins.
     Timestamp(HybridTimestamp),
     /// The Lamport time of the write, and the replica that has taken it.

@@ -169,8 +169,10 @@ impl Cursor<'_> {
         // A store's own fields appear only in the status of a running server, so boot a cluster to find them.
         let sim = Sim::new(self.config(), self.schedule.seed, &mut ());
         for server in self.config().server_ids() {
-            for field in sim.world().node(server).status().into_fields() {
-                let name = field.name.replace(' ', "-");
+            let status = sim.world().node(server).status();
+            let rumors = status.has_hot_rumor.is_some().then(|| SceneHeader::RUMORS.into());
+            let fields = status.into_fields().into_iter();
+            for name in fields.map(|field| field.name.replace(' ', "-")).chain(rumors) {
                 if !known.contains(&name) {
                     known.push(name);
                 }
