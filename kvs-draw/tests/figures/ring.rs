@@ -1,11 +1,12 @@
 //! The figure of the hash ring: how many keys each server holds, and how many move.
 
+use kvs_draw::figure::{FigureOptions, draw};
 use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 
 use super::{all_texts, draw_large, draw_medium, number_in};
-use crate::runs::run;
+use crate::runs::{SixKeys, run};
 
 /// The server that joins.
 const S4: NodeId = NodeId(3);
@@ -115,4 +116,35 @@ fn description_counts_the_keys_that_the_new_server_has_received() {
 
     let expected = format!("On the ring, {received} of 60 keys move");
     assert!(description.contains(&expected), "{description}");
+}
+
+#[test]
+fn few_keys_are_listed_with_their_old_owners() {
+    for router in ["modulo", "ring"] {
+        let join = SixKeys::with_router(router);
+
+        let drawing = draw(Figure::Ring, &join.after, &FigureOptions::new(368.0, 440.0));
+
+        for (key, from, to) in join.moves() {
+            let mut sentences = drawing.description.split(". ");
+            let sentence = sentences.find(|sentence| sentence.contains(&key)).unwrap();
+            assert!(sentence.starts_with(&format!("{to} gets ")), "{sentence}");
+            assert!(sentence.ends_with(&format!(" from {from}")), "{sentence}");
+            assert!(all_texts(&drawing).contains(&&*format!("from {from}")), "{router}");
+        }
+    }
+}
+
+#[test]
+fn each_of_few_keys_is_named_on_the_ring_and_in_its_row() {
+    let join = SixKeys::with_router("ring");
+
+    for width in [350.0, 368.0, 720.0] {
+        let drawing = draw(Figure::Ring, &join.after, &FigureOptions::new(width, 300.0));
+
+        for key in ["apple", "banana", "cherry", "date", "elder", "fig"] {
+            let count = all_texts(&drawing).iter().filter(|text| **text == key).count();
+            assert_eq!(count, 2, "{key} at {width} px");
+        }
+    }
 }

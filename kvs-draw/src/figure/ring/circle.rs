@@ -5,18 +5,16 @@
 
 use std::f64::consts::TAU;
 
-use super::{RingFigure, draw_dots};
+use super::{NAMED_KEYS_MAX, RingFigure, draw_dots};
 use crate::colors::Hue;
-use crate::figure::canvas::{Canvas, MIDDLE, Spot, extend_path};
-use crate::figure::look::{AHEAD, ARC, GRIP, MUTED, OUTLINE, PLAIN, STROKE, STRONG, THICK, WIDE};
-use crate::geometry::{Point, point};
-use crate::keyspace::{Keyspace, RingArc, spare_servers};
+use crate::figure::canvas::{Canvas, MIDDLE, Spot, TEXT_HEIGHT, extend_path, text_width};
+use crate::figure::look::{AHEAD, ARC, BOLD, GRIP, Look, MUTED, OUTLINE, PLAIN, STROKE, STRONG, THICK, WIDE};
+use crate::geometry::{Area, Point, point};
+use crate::keyspace::{Keyspace, RingArc, RingKey, spare_servers};
 use crate::markup::number;
 
 /// The maximum number of arcs for which the ring shows tokens, the circles that mark each shard's positions.
 const TOKENS_MAX: usize = 20;
-/// With more keys than this, their names are not shown.
-const NAMED_KEYS_MAX: usize = 12;
 /// With more keys than this, their dots are small, and spread over several concentric tracks.
 const LARGE_DOTS_MAX: usize = 40;
 
@@ -32,7 +30,8 @@ const SMALL_DOT_DIAMETER: u64 = 5;
 const LARGE_DOT_INSETS: &[f64] = &[22.0];
 /// How far inside the ring each track of small dots lies.
 const SMALL_DOT_INSETS: &[f64] = &[19.0, 25.0, 31.0, 37.0];
-const KEY_NAME_INSET: f64 = 42.0;
+/// How far inside the ring the name of a key may begin. All but the first place need a line to the key's dot.
+const KEY_NAME_INSETS: [f64; 5] = [30.0, 44.0, 58.0, 72.0, 86.0];
 
 const SPARE_RADIUS: f64 = 20.0;
 /// The position of the spare shard before the reader drags it onto the ring, relative to the ring's center.
@@ -74,16 +73,47 @@ impl<'a> RingCircle<'a> {
         if self.keyspace.arcs.len() <= TOKENS_MAX {
             self.draw_tokens(canvas);
         }
-        if self.keyspace.keys.len() <= NAMED_KEYS_MAX {
-            for dot in &self.keyspace.keys {
-                let at = self.inside_ring(dot.at, KEY_NAME_INSET);
-                canvas.label(PLAIN, dot.key.as_str(), &[Spot { at, anchor: MIDDLE }]);
-            }
-        }
-        if self.keyspace.moved > 0 {
-            canvas.text(STRONG, self.center, MIDDLE, &format!("{} move", self.keyspace.moved));
+        match self.keyspace.moved {
+            0 => {}
+            1 => canvas.text(STRONG, self.center, MIDDLE, "1 key moves"),
+            moved => canvas.text(STRONG, self.center, MIDDLE, &format!("{moved} keys move")),
         }
         self.draw_spare(canvas);
+        self.draw_key_names(canvas);
+    }
+
+    /// Names the keys, if they are few. Those that have moved go first, so that no other name takes their place.
+    fn draw_key_names(&self, canvas: &mut Canvas) {
+        let (moved, stayed): (Vec<_>, Vec<_>) = self.keyspace.keys.iter().partition(|key| key.has_moved);
+        if moved.len() <= NAMED_KEYS_MAX && self.keyspace.keys.len() <= LARGE_DOTS_MAX {
+            for key in &moved {
+                let hue = self.figure.shard_hue(&self.figure.view.shards[key.shard].nodes);
+                self.draw_key_name(canvas, key, BOLD + hue);
+            }
+        }
+        if self.figure.names_all_keys() {
+            let look = if moved.is_empty() { PLAIN } else { MUTED };
+            for key in stayed {
+                self.draw_key_name(canvas, key, look);
+            }
+        }
+    }
+
+    /// Writes the name of a key at the first free place between its dot and the center.
+    fn draw_key_name(&self, canvas: &mut Canvas, key: &RingKey, look: Look) {
+        let name = key.key.as_str();
+        let inward = self.on_ring(key.at).direction_to(self.center);
+        let to_middle = point(inward.x * text_width(look, name), inward.y * TEXT_HEIGHT) * 0.5;
+        for (attempt, inset) in KEY_NAME_INSETS.into_iter().enumerate() {
+            let edge = self.inside_ring(key.at, inset);
+            let at = edge + to_middle;
+            if canvas.label_on_plate(look, name, &[Spot { at, anchor: MIDDLE }]) {
+                if attempt > 0 {
+                    canvas.line(STROKE + MUTED, &[self.inside_ring(key.at, LARGE_DOT_INSETS[0]), edge]);
+                }
+                return;
+            }
+        }
     }
 
     fn draw_arcs(&self, canvas: &mut Canvas, shard: usize, hue: Hue) {
@@ -174,6 +204,7 @@ impl<'a> RingCircle<'a> {
         let drag = point(right, down);
         let hue = self.figure.shard_hue(&servers);
         canvas.dot(OUTLINE + THICK + GRIP + hue, home + drag, SPARE_RADIUS);
+        canvas.reserve_area(Area::around(home, 2.0 * SPARE_RADIUS, 2.0 * SPARE_RADIUS));
         // The playground's pointer handler looks for this attribute.
         canvas.set_attribute("data-spare", servers[0].0.into());
         canvas.text(

@@ -1,10 +1,11 @@
 //! The ring figure: how a sharded store divides its keys, and which keys move when the shards change.
 //!
 //! [`circle`] draws the hash ring, if the store has one. Next to it, or below it on a phone, [`shards`] draws a row for
-//! each shard with a dot for each of its keys. After a change, two bars compare how many keys move with consistent
-//! hashing and with `hash mod n`. All lengths are in pixels.
+//! each shard with a dot for each of its keys, or with their [`names`] if they are few. After a change, two bars
+//! compare how many keys move with consistent hashing and with `hash mod n`. All lengths are in pixels.
 
 mod circle;
+mod names;
 mod shards;
 
 use std::sync::Arc;
@@ -21,7 +22,10 @@ use super::canvas::{Canvas, MARGIN, START, extend_path};
 use crate::colors::{Hue, hue};
 use crate::figure::look::{DOTS, Look, MUTED, RULE, SOLID, STRONG};
 use crate::geometry::{Point, point};
-use crate::keyspace::Keyspace;
+use crate::keyspace::{Keyspace, shard_label};
+
+/// With more keys than this, their names are not shown.
+const NAMED_KEYS_MAX: usize = 12;
 
 const RING_SIZE_MIN: f64 = 200.0;
 /// The largest fraction of the figure's width that the ring may take if the list of shards is beside it.
@@ -114,18 +118,25 @@ impl<'a> RingFigure<'a> {
         let top = if is_beside_ring { 0.0 } else { ring_size };
         canvas.text(MUTED, point(left, top + TITLE_OFFSET), START, &self.title());
 
-        let mut room_for_rows = self.run.options.height - RESERVED_HEIGHT;
-        if self.is_squeezed(canvas) {
-            room_for_rows -= ring_size;
-        }
-        let rows = ShardRows::new(self, left, canvas.width, room_for_rows);
-        let mut bottom = rows.draw(canvas, top + TITLE_HEIGHT);
+        let mut bottom = self.draw_rows(canvas, point(left, top + TITLE_HEIGHT));
         if let Some(previous_view) = self.previous_view
             && !self.keyspace.keys.is_empty()
         {
             bottom = self.draw_comparison(canvas, previous_view, point(left, bottom));
         }
         (bottom + MARGIN).max(ring_size)
+    }
+
+    /// Draws a row for each shard, and returns the bottom edge.
+    fn draw_rows(&self, canvas: &mut Canvas, top_left: Point) -> f64 {
+        if self.names_all_keys() && !self.keyspace.keys.is_empty() {
+            return names::draw(self, canvas, top_left);
+        }
+        let mut room = self.run.options.height - RESERVED_HEIGHT;
+        if self.is_squeezed(canvas) {
+            room -= self.ring_size(canvas);
+        }
+        ShardRows::new(self, top_left.x, canvas.width, room).draw(canvas, top_left.y)
     }
 
     fn title(&self) -> String {
@@ -192,12 +203,13 @@ impl<'a> RingFigure<'a> {
         hue(index.unwrap_or(0).into())
     }
 
-    /// Returns the name to show for a shard. If each shard is a single server, this is the server's name.
     fn shard_label(&self, name: &'a ShardName, servers: &[NodeId]) -> &'a str {
-        match servers {
-            [server] if self.run.config.shard_size() == Some(1) => self.run.name(*server),
-            _ => name.as_str(),
-        }
+        shard_label(self.run.player, name, servers)
+    }
+
+    /// Whether the keys are few enough to show all their names.
+    fn names_all_keys(&self) -> bool {
+        self.keyspace.keys.len() <= NAMED_KEYS_MAX
     }
 }
 

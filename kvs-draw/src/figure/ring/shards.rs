@@ -21,7 +21,7 @@ const ROW_GAP: f64 = 8.0;
 /// How far the contents of a row lie above its middle.
 const ROW_RISE: f64 = 3.0;
 /// The room to the left of the dots, for the shard's name and state.
-const NAME_WIDTH: f64 = 88.0;
+pub(super) const NAME_WIDTH: f64 = 88.0;
 /// The room to the right of the dots, for the shard's key count.
 const COUNT_WIDTH: f64 = 84.0;
 /// The gap between the dots and the text on either side.
@@ -93,24 +93,11 @@ impl<'a> ShardRows<'a> {
     fn draw_row(&self, canvas: &mut Canvas, index: usize, shard: &Shard, y: f64) {
         let name = self.figure.shard_label(&shard.name, &shard.nodes);
         let hue = self.figure.shard_hue(&shard.nodes);
-        canvas.text(STRONG + hue, point(self.left, y), START, name);
-
-        let is_down = !shard.nodes.iter().any(|node| self.figure.run.world.is_up(*node));
-        let is_new = self
-            .figure
-            .previous_view
-            .is_some_and(|view| view.shards.iter().all(|old| old.name != shard.name));
-        let before_grid = point(self.grid_left - TEXT_GAP, y);
-        if is_down {
-            canvas.text(BAD, before_grid, END, "down");
-        } else if is_new {
-            canvas.text(PLAIN, before_grid, END, "new");
-        }
+        draw_heading(self.figure, canvas, shard, point(self.left, y));
 
         let dots = self.draw_keys(canvas, index, hue, y);
-        if is_down {
+        if is_down(self.figure, shard) {
             // Don't show a key count for a shard that is down, because only the keys on running servers are known.
-            canvas.describe(&format!("{name} is down"));
             return;
         }
 
@@ -177,4 +164,25 @@ impl<'a> ShardRows<'a> {
             canvas.text(PLAIN, at, START, &format!("{stayed} {noun}"));
         }
     }
+}
+
+/// Writes a shard's name at the start of its row, and whether it is down or new.
+pub(super) fn draw_heading<'a>(figure: &RingFigure<'a>, canvas: &mut Canvas, shard: &'a Shard, at: Point) {
+    let name = figure.shard_label(&shard.name, &shard.nodes);
+    canvas.text(STRONG + figure.shard_hue(&shard.nodes), at, START, name);
+
+    let is_new = figure
+        .previous_view
+        .is_some_and(|view| view.shard(&shard.name).is_none());
+    let end = at + point(NAME_WIDTH - TEXT_GAP, 0.0);
+    if is_down(figure, shard) {
+        canvas.text(BAD, end, END, "down");
+        canvas.describe(&format!("{name} is down"));
+    } else if is_new {
+        canvas.text(PLAIN, end, END, "new");
+    }
+}
+
+fn is_down(figure: &RingFigure<'_>, shard: &Shard) -> bool {
+    !shard.nodes.iter().any(|node| figure.run.world.is_up(*node))
 }

@@ -1,7 +1,10 @@
 //! The pills and captions with which the stage presents the messages of sharded stores.
 
-use super::Message;
+use alloc::string::String;
+
+use super::{Message, Parcel};
 use crate::message::{Caption, Pill, RoundContext, Wording};
+use crate::model::Key;
 
 impl Wording for Message {
     fn pill(&self) -> Pill {
@@ -52,7 +55,7 @@ impl Wording for Message {
                     "The new shard map gives this key a new owner.",
                 ),
                 several => (
-                    format!("{sender} hands {} keys to {receiver}.", several.len()),
+                    format!("{sender} hands {} to {receiver}.", name_keys(several)),
                     "The new shard map gives these keys a new owner.",
                 ),
             },
@@ -90,5 +93,14 @@ impl Wording for Message {
             ),
         };
         Some(Caption::new(headline).because(reason))
+    }
+}
+
+/// Names the keys of a handoff, or counts them if they are too many for a headline.
+fn name_keys(parcels: &[(Key, Parcel)]) -> String {
+    match parcels {
+        [(first, _), (second, _)] => format!("“{first}” and “{second}”"),
+        [(first, _), (second, _), (third, _)] => format!("“{first}”, “{second}” and “{third}”"),
+        _ => format!("{} keys", parcels.len()),
     }
 }
