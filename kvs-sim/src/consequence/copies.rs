@@ -16,7 +16,7 @@ use crate::{Input, Operation, Sim};
 
 /// The servers that store one key, with their current values.
 pub(super) struct Copies<'a> {
-    run: &'a CheckedRun<'a>,
+    pub(super) run: &'a CheckedRun<'a>,
     pub(super) key: Key,
     servers: Vec<NodeId>,
 }
@@ -57,16 +57,15 @@ impl<'a> Copies<'a> {
 
     /// Compares the replicas of a store whose values merge. In other stores, clients don't see a replica that lags.
     pub(super) fn compare(&self) -> Option<Consequence> {
-        let config = self.run.config;
-        config.values.merging()?;
+        self.run.config.values.merging()?;
         match &self.groups()[..] {
             [] => None,
-            [only] if only.replicas.len() < 2 || only.values.is_empty() => None,
+            [only] if only.replicas.len() < 2 => None,
+            [only] if only.values.is_empty() && !self.is_deleted(only) => None,
             [only] => Some(Consequence::Agreement {
                 key: self.key.clone(),
                 values: only.values.clone(),
-                are_siblings: only.values.len() > 1 && config.workload().object().is_none(),
-                overwritten: self.overwritten_write(&only.values),
+                conflicts: self.conflicts(only),
             }),
             groups @ [_, others @ ..] => {
                 let last_write = self.writes().next_back();
@@ -106,29 +105,6 @@ impl<'a> Copies<'a> {
                 .all(is_silent)
     }
 
-    /// Returns the latest put whose value is gone, and whose client hasn't written the key again. Only looks at the
-    /// time in which the user has kept replicas apart: since she became the network, or else since the last cut.
-    fn overwritten_write(&self, kept: &[Value]) -> Option<ConfirmedWrite> {
-        let inputs = self.run.inputs.iter().rev();
-        let since_clock_ran = inputs.clone().take_while(|(_, input)| *input != Input::ByHand(false));
-        let by_hand = since_clock_ran
-            .filter(|(_, input)| *input == Input::ByHand(true))
-            .last();
-        let (start, _) = by_hand.or_else(|| inputs.clone().find(|(_, input)| matches!(input, Input::Cut(_))))?;
-        let latest_first = self.run.operations().iter().rev();
-        let since = latest_first.take_while(|write| write.called >= start.time);
-
-        let mut writers = Vec::new();
-        for operation in since.filter(|write| write.op().writes(&self.key)) {
-            let write = ConfirmedWrite::new(operation, &self.key)?;
-            if !writers.contains(&write.client) && operation.is_answered() && !write.write.is_reflected_in(kept) {
-                return self.only_a_conflict_can_erase(operation.called).then_some(write);
-            }
-            writers.push(write.client);
-        }
-        None
-    }
-
     /// Finds out whether the write of `path` has lost against an earlier one, so that no replica has it.
     pub(super) fn judge_write(&self, path: &RequestPath) -> Option<Consequence> {
         let latest = self.writes().next_back()?;
@@ -166,8 +142,14 @@ impl<'a> Copies<'a> {
             return None;
         }
         let missed = ConfirmedWrite::new(write, &self.key)?;
-        if self.holders(&missed.write).is_empty() && self.only_a_conflict_can_erase(write.called) {
-            return Some(Consequence::LostConflict(missed));
+        if self.holders(&missed.write).is_empty() {
+            if self.only_a_conflict_can_erase(write.called) {
+                return Some(Consequence::LostConflict(missed));
+            }
+            // The read isn't stale: no replica will ever answer it differently.
+            if self.keeps_siblings() && self.has_failed_to_delete(write) {
+                return None;
+            }
         }
         let source = self.source(path, &missed.write, write.called);
         Some(Consequence::StaleRead { missed, source })
@@ -246,16 +228,21 @@ impl<'a> Copies<'a> {
 
     /// Whether the store keeps only one of two concurrent writes, and nothing else can have erased or hidden a write
     /// that began at the time `called`.
-    fn only_a_conflict_can_erase(&self, called: Time) -> bool {
+    pub(super) fn only_a_conflict_can_erase(&self, called: Time) -> bool {
         let has_one_winner = matches!(
             self.run.config.conflict_resolution(),
             Some(ConflictResolution::Timestamp | ConflictResolution::LogicalOrder)
         );
-        let hides_write = self.servers.iter().any(|server| self.holds_back(*server));
-        has_one_winner && !hides_write && self.crashed_since(called).is_empty()
+        has_one_winner && self.is_undisturbed_since(called)
     }
 
-    fn writes(&self) -> impl DoubleEndedIterator<Item = &'a Operation> {
+    /// Whether no replica hides a write, and none has crashed since the time `called`.
+    pub(super) fn is_undisturbed_since(&self, called: Time) -> bool {
+        let hides_write = self.servers.iter().any(|server| self.holds_back(*server));
+        !hides_write && self.crashed_since(called).is_empty()
+    }
+
+    pub(super) fn writes(&self) -> impl DoubleEndedIterator<Item = &'a Operation> {
         let operations = self.run.operations().iter();
         operations.filter(|write| write.op().writes(&self.key))
     }

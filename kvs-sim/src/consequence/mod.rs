@@ -2,11 +2,12 @@
 //!
 //! A client can't tell that its read is stale, that its write is lost, or that the replicas disagree. A [`Consequence`]
 //! is such a fact about the run at its current moment. `copies` finds most of them by looking at the servers of a key,
-//! and `wording` puts one at the front of a story's conclusion. A [`Choice`] is a fact about a replicated log that
-//! not even the servers can see.
+//! `conflict` what a merge has made of concurrent writes, and `wording` puts one at the front of a story's conclusion.
+//! A [`Choice`] is a fact about a replicated log that not even the servers can see.
 
 mod blind_spot;
 mod choice;
+mod conflict;
 mod copies;
 mod wording;
 
@@ -17,6 +18,7 @@ use kvs_process::process::NodeId;
 
 pub use self::blind_spot::describe_blind_spot;
 pub use self::choice::{Choice, Proposal};
+pub use self::conflict::Conflict;
 use self::copies::Copies;
 use crate::check::{CheckedRun, latest_lost_put};
 use crate::events::Absence;
@@ -69,12 +71,10 @@ pub enum Consequence {
     Agreement {
         /// The key.
         key: Key,
-        /// The values. There is at least one.
+        /// The values. There are none if the key is deleted.
         values: Vec<Value>,
-        /// Whether the values are concurrent writes, as opposed to one value, or the elements of a set.
-        are_siblings: bool,
-        /// A write from the time of the last partition that another write has replaced.
-        overwritten: Option<ConfirmedWrite>,
+        /// The conflicts between writes that have led to these values.
+        conflicts: Vec<Conflict>,
     },
 }
 
@@ -129,17 +129,27 @@ impl Consequence {
             return None;
         }
         let copies = Copies::new(&path.op, run, sim)?;
-        let has_seen_siblings = path.op.is_write() || response.values().is_some_and(|values| values.len() > 1);
-        let is_worth_telling = |state: &Self| match state {
-            Self::Agreement { are_siblings, .. } => *are_siblings && has_seen_siblings,
-            _ => true,
-        };
         Self::lost_write(run, sim, &[], |key| *key == copies.key)
             .or_else(|| copies.judge_write(path))
             .or_else(|| copies.find_resolution(path))
             .or_else(|| copies.judge_read(path))
             .or_else(|| copies.compare_reads(path))
-            .or_else(|| copies.compare().filter(is_worth_telling))
+            .or_else(|| copies.compare()?.for_request(response.values(), &copies))
+    }
+
+    /// Keeps only those conflicts of an agreement that explain the reply to a request, and returns `None` if there are
+    /// none. `found` has the values of a read.
+    fn for_request(mut self, found: Option<&[Value]>, copies: &Copies<'_>) -> Option<Self> {
+        let Self::Agreement { values, conflicts, .. } = &mut self else {
+            return Some(self);
+        };
+        let has_seen_result = found.is_none_or(|found| found.len() > 1 || found == &values[..]);
+        conflicts.retain(|conflict| match conflict {
+            Conflict::Siblings | Conflict::Union | Conflict::EqualSiblings(..) => has_seen_result,
+            Conflict::SurvivedDelete(delete) => has_seen_result && copies.latest_writer() == Some(delete.client),
+            Conflict::EqualWrites(..) | Conflict::Overwritten(_) | Conflict::Deleted { .. } => false,
+        });
+        (!conflicts.is_empty()).then_some(self)
     }
 
     /// Finds the consequence of the fault or the repair that is the latest input of `run`.
@@ -168,14 +178,7 @@ impl Consequence {
         Self::lost_write(run, sim, &[], |_| true).or_else(|| {
             let write = run.operations().iter().rfind(|operation| operation.op().is_write())?;
             let state = Copies::new(write.op(), run, sim)?.compare()?;
-            let is_plain = matches!(
-                state,
-                Self::Agreement {
-                    are_siblings: false,
-                    overwritten: None,
-                    ..
-                }
-            );
+            let is_plain = matches!(&state, Self::Agreement { conflicts, .. } if conflicts.is_empty());
             (!is_plain).then_some(state)
         })
     }

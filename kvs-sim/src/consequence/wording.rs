@@ -5,10 +5,10 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::store::ConflictResolution;
+use kvs_process::store::{CausalityTracking, ConflictResolution};
 use kvs_process::time::Span;
 
-use super::{ConfirmedWrite, Consequence, ReplicaGroup, Staleness};
+use super::{ConfirmedWrite, Conflict, Consequence, ReplicaGroup, Staleness};
 use crate::Recording;
 use crate::check::explain::disjoint_quorums;
 use crate::events::{Absence, EventLog};
@@ -79,6 +79,9 @@ impl Consequence {
             Self::LostWrite { .. } | Self::LostConflict(_) => "a confirmed write is lost".into(),
             Self::Resolution(_) => "it resolves the conflict".into(),
             Self::Disagreement { .. } => "the replicas disagree".into(),
+            Self::Agreement { key, values, .. } if values.is_empty() => {
+                format!("the replicas agree that `{key}` is deleted")
+            }
             Self::Agreement { key, values, .. } => format!("the replicas agree that `{key}` is {}", quote(values)),
         }
     }
@@ -126,20 +129,56 @@ impl Consequence {
                     quote(siblings)
                 )
             }
-            Self::Agreement { are_siblings: true, .. } => {
-                "No writer had seen the other values, so the store keeps them all as siblings.".into()
+            Self::LostConflict(write) => Conflict::Overwritten(write.clone()).describe(narrator, world),
+            Self::Agreement { conflicts, .. } => {
+                join(conflicts.iter().map(|conflict| conflict.describe(narrator, world)))
             }
-            Self::LostConflict(write)
-            | Self::Agreement {
-                overwritten: Some(write),
-                ..
-            } => format!(
-                "{} was confirmed, but {}",
-                name_write(write, narrator),
-                explain_conflict(narrator, world)
-            ),
-            Self::Agreement { .. } => String::new(),
         }
+    }
+}
+
+impl Conflict {
+    fn describe(&self, narrator: &Narrator<'_>, world: &World) -> String {
+        let confirmed_but = |write, why: &str| format!("{} was confirmed, but {why}", name_write(write, narrator));
+        match self {
+            Self::Siblings => "No writer had seen the other values, so the store keeps them all as siblings.".into(),
+            Self::Union => "Neither clock was ahead of the other, so the merge has united their sets of values.".into(),
+            Self::EqualSiblings(writers, value) => format!(
+                "{} each wrote `{value}` concurrently. The store keeps these writes as siblings, but a read returns \
+                 equal values only once.",
+                capitalize(narrator.name_all(writers))
+            ),
+            Self::EqualWrites(writers, value) => format!(
+                "{} each wrote `{value}`, but the store keeps a single `{value}`, so a read can't tell.",
+                capitalize(narrator.name_all(writers))
+            ),
+            Self::Overwritten(write) => confirmed_but(write, &explain_conflict(narrator, world)),
+            Self::Deleted { put, by } => {
+                let delete = by.map_or("a delete".into(), |client| {
+                    format!("{}'s delete", narrator.name(client))
+                });
+                let how = match narrator.config.conflict_resolution() {
+                    Some(ConflictResolution::Timestamp) => "has won with a later timestamp",
+                    Some(ConflictResolution::LogicalOrder) => "has won with a higher version",
+                    Some(ConflictResolution::Siblings) => "came after it",
+                    None => "has won",
+                };
+                confirmed_but(put, &format!("{delete} {how}."))
+            }
+            Self::SurvivedDelete(delete) => confirmed_but(delete, &explain_survival(delete.client, narrator)),
+        }
+    }
+}
+
+/// Ends a sentence with why a key has values after this client's delete.
+fn explain_survival(deleter: NodeId, narrator: &Narrator<'_>) -> String {
+    let config = narrator.config;
+    if config.causality_tracking() == Some(CausalityTracking::Dots) {
+        format!("it removes only the writes that {} had seen.", narrator.name(deleter))
+    } else if config.conflict_resolution() == Some(ConflictResolution::Siblings) {
+        "it is only an empty set, which removes nothing from a set with a concurrent or later clock.".into()
+    } else {
+        "the merge has kept a value in its place.".into()
     }
 }
 

@@ -78,6 +78,7 @@ impl Price {
             Self::StaleRead => "a stale read".into(),
             Self::LostWrite => "a confirmed write is lost".into(),
             Self::Disagreement => "the replicas disagree".into(),
+            Self::Merged(values) if values.is_empty() => "the key is deleted on all replicas".into(),
             Self::Merged(values) => {
                 let quoted = values.iter().map(|value| format!("`{value}`"));
                 format!("all replicas have {}", list(quoted.collect()))

@@ -1,6 +1,7 @@
 //! The zoo: the page on which a reader composes a store from parts, and tries it out.
 
 mod by_hand;
+mod conflicts;
 mod examples;
 mod guarantees;
 mod lessons;
