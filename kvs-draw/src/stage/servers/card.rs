@@ -125,7 +125,11 @@ impl Card<'_> {
             return beside;
         };
 
-        let (at, taken) = self.place_of_sign(beside, rumor::SIGN_EMS * shape.font_size);
+        // A remark such as "concurrent" may need the same room, and matters more.
+        let remarks = self.fault.iter().chain(&self.activity);
+        let widths = remarks.map(|remark| Phrase::new().muted(remark).width(shape.small_font_size()));
+        let room = beside.widened(0.0, -widths.reduce(f64::min).unwrap_or(0.0));
+        let (at, taken) = self.place_of_sign(room, rumor::SIGN_EMS * shape.font_size);
         let sign = rumor::sign(state, rumor::hue(view, news), at, shape.font_size);
         self.elements.push(sign.key("rumor sign"));
         if chosen.is_empty() {
