@@ -83,7 +83,8 @@ fn draw_layers(frame: &Frame<'_>, preview: &Preview) -> Element {
     } = frame;
     // A label avoids the earlier ones, so those that stay for long go first, and don't jump.
     let mut labels = Labels::new(layout.whole, layout.reserved_areas());
-    let ground = ground::draw(view, layout, &mut labels);
+    let mut ground = ground::draw(view, layout, &mut labels);
+    ground.extend(servers::draw_legend(frame, &mut labels));
     let mut nodes = servers::draw(frame, &mut labels);
     nodes.extend(people::draw(frame));
     let timeouts = timeouts::draw(frame, &mut labels);

@@ -79,7 +79,7 @@ fn the_legend_fits_a_phone() {
     let stage = drawn_on_phone(&run("zoo replicated replicas=400\nput x=1 -> R1 expect ok"));
 
     assert_eq!(
-        texts(&stage, "legend"),
+        texts(&stage, "ground legend"),
         ["399 haven't heard", "1 spreads it", "0 have stopped"]
     );
     let mut misfits = misfits_in(&stage);

@@ -83,12 +83,6 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
         }
     }
 
-    if let Some(row) = layout.legend
-        && let Some(rumor) = view.rumor()
-    {
-        labels.reserve(row);
-        elements.push(rumor::legend(view, rumor, row));
-    }
     if has_dots
         && view.config.shard_size().is_none_or(|size| size == 1)
         && let Some(count) = count_copies(view)
@@ -98,6 +92,13 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
         labels.add(&Token::muted(count), corner, Reach::Far);
     }
     elements
+}
+
+/// Draws the legend of dots that spread a rumor. It can't be among the nodes, where the arrow keys would stop at it.
+pub(super) fn draw_legend(frame: &Frame<'_>, labels: &mut Labels) -> Option<Element> {
+    let row = frame.layout.legend?;
+    labels.reserve(row);
+    Some(rumor::legend(frame.view, frame.view.rumor()?, row))
 }
 
 /// Adds the classes that say what state a server is in.

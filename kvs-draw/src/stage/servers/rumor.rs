@@ -72,7 +72,7 @@ pub(super) fn legend(view: &ClusterView<'_>, rumor: &Rumor, row: Area) -> Elemen
     let entry_width = (LEGEND_ENTRY_EMS * LEGEND_FONT_SIZE).min(row.width() / entries.len() as f64);
     let size = entry_width / LEGEND_ENTRY_EMS;
 
-    let mut legend = element("g").key("legend").class(Class::Legend);
+    let mut legend = element("g").class(Class::Legend);
     let mut at = point(
         row.middle().x - entry_width * entries.len() as f64 / 2.0,
         row.middle().y,
