@@ -39,10 +39,10 @@ pub(super) fn draw(pen: Pen<'_>, contents: &Contents<'_>, has_heading: bool) -> 
     };
     let beside_name = card.add_name();
     if pen.view.world.is_up(pen.server) {
-        let beside_name = card.add_rumor_sign(beside_name);
         let free_room = card.add_rank(beside_name);
         card.add_state();
         if let Some(room) = free_room {
+            let room = card.add_rumor_sign(room);
             card.add_leftovers(room, has_heading);
         }
     } else if !pen.shape.is_bare {
@@ -125,7 +125,7 @@ impl Card<'_> {
             return beside;
         };
 
-        // A remark such as "concurrent" may need the same room, and matters more.
+        // A remark such as "concurrent" that has found no row needs the same room, and matters more.
         let remarks = self.fault.iter().chain(&self.activity);
         let widths = remarks.map(|remark| Phrase::new().muted(remark).width(shape.small_font_size()));
         let room = beside.widened(0.0, -widths.reduce(f64::min).unwrap_or(0.0));
