@@ -151,6 +151,41 @@ fn a_request_to_a_crashed_proxy_names_the_proxy() {
     assert_contains(&narration, "Proxy is down");
 }
 
+const ONLY_PROXY: &str = "this one proxy, so it is a single point of failure";
+
+#[test]
+fn the_loss_of_the_only_proxy_is_called_a_single_point_of_failure() {
+    for store in ["sharded", "linearizable"] {
+        for fault in ["crash Proxy", "pause Proxy", "isolate Proxy", "cut Alice | Proxy"] {
+            let mut reader = Reader::open(store);
+
+            for action in [fault, "Alice: get cart"] {
+                let narration = reader.watch(action);
+                assert!(narration.contains(ONLY_PROXY), "{store}, {fault}:\n{narration}");
+            }
+            let read = reader.run.player.history().latest(reader.run.player.now()).next();
+            assert!(!read.unwrap().is_answered(), "{store}, {fault}");
+        }
+    }
+}
+
+#[test]
+fn the_proxy_is_not_blamed_for_other_faults_or_if_there_is_a_second_one() {
+    for (store, fault) in [
+        ("sharded", "crash Lima"),
+        ("sharded", "isolate Lima"),
+        ("linearizable", "crash Acceptor1; crash Acceptor2"),
+        ("linearizable?proxies=2", "crash P1"),
+    ] {
+        let mut reader = Reader::open(store);
+
+        for action in fault.split("; ").chain(["Alice: get cart"]) {
+            let narration = reader.watch(action);
+            assert!(!narration.contains(ONLY_PROXY), "{store}, {fault}:\n{narration}");
+        }
+    }
+}
+
 #[test]
 fn a_causal_read_names_the_earlier_write_that_it_depends_on() {
     let narration = last_narration("sharded-causal", &["Bob: get door"]);

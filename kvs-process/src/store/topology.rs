@@ -73,6 +73,13 @@ impl ClusterConfig {
         has_proxy.then(|| NodeId(self.servers.saturating_sub(1)))
     }
 
+    /// Returns the proxy that gets the requests of all clients, if the store has just one.
+    pub fn only_proxy(&self) -> Option<NodeId> {
+        let mut entry_points = self.entry_points();
+        let first = entry_points.next()?;
+        (self.role(first) == Role::Proxy && entry_points.next().is_none()).then_some(first)
+    }
+
     /// Returns the timestamp server, if there is one. It is always the last server.
     pub fn timestamp_server(&self) -> Option<NodeId> {
         self.clients_run_transactions()

@@ -134,13 +134,30 @@ impl Obstacle {
         }
     }
 
-    /// Returns the store's reason for the wait, or the empty string.
-    pub(crate) fn reason(&self) -> &'static str {
+    /// Returns why the store can't get around the obstacle, or the empty string.
+    pub(crate) fn reason(&self, config: &ClusterConfig, world: &World) -> &'static str {
         match self {
+            _ if self.is_loss_of_only_proxy(config, world) => {
+                "Clients send all requests to this one proxy, so it is a single point of failure."
+            }
             Self::Wait(shortfall) => shortfall.wait.reason,
             Self::Unreachable { outdated_map: None, .. } => "",
             Self::Unreachable { .. } => "A client keeps its shard map until a server refuses one of its requests.",
         }
+    }
+
+    /// Whether the store's only proxy is out of a client's reach, or is cut off from all other servers.
+    fn is_loss_of_only_proxy(&self, config: &ClusterConfig, world: &World) -> bool {
+        let Some(proxy) = config.only_proxy() else {
+            return false;
+        };
+        if let Self::Unreachable { from, to, why, .. } = *self
+            && (!config.is_server(from) || !config.is_server(to))
+        {
+            return why != Absence::Held && (from == proxy || to == proxy);
+        }
+        let mut others = config.server_ids().filter(|server| *server != proxy);
+        others.all(|server| world.is_cut(proxy, server) || world.is_cut(server, proxy))
     }
 }
 

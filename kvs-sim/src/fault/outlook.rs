@@ -266,9 +266,11 @@ impl Trials<'_> {
     }
 
     fn explain_obstacle(&self, obstacle: &Obstacle, narrator: &Narrator<'_>) -> (String, &'static str) {
+        let config = &self.recording.config;
         let mut text = waits::obstacle(obstacle, narrator);
+        let reason = obstacle.reason(config, self.replay.sim().world());
         let Obstacle::Unreachable { to: server, .. } = *obstacle else {
-            return (text, obstacle.reason());
+            return (text, reason);
         };
 
         // Another client may fail elsewhere.
@@ -277,7 +279,6 @@ impl Trials<'_> {
             text += &format!(" {}", waits::obstacle(other, narrator));
         }
 
-        let config = &self.recording.config;
         let is_down_too =
             |other: &NodeId| config.role(*other) == config.role(server) && !self.replay.sim().world().is_up(*other);
         let down: Vec<NodeId> = config.server_ids().filter(is_down_too).collect();
@@ -285,6 +286,9 @@ impl Trials<'_> {
             text += &format!(" In all, {} are down.", narrator.name_all(&down));
         }
 
+        if !reason.is_empty() {
+            return (text, reason);
+        }
         let has_only_copy = config.sites() == 1 && matches!(config.role(server), Role::Server | Role::Replica);
         (text, self.trade_off.filter(|_| has_only_copy).unwrap_or_default())
     }

@@ -9,7 +9,7 @@ use kvs_process::time::Span;
 use super::graph::{CallEnd, CausalGraph};
 use super::recorder::SPREAD_WAIT_MAX;
 use super::{PathEnd, RequestPath, cause};
-use crate::events::{Absence, Lateness, Obstacle, Transmission};
+use crate::events::{Absence, Lateness, Transmission};
 use crate::narrator::conclusion::result;
 use crate::narrator::{Narrator, Paragraph, waits};
 use crate::words::{counted, list, span};
@@ -23,7 +23,9 @@ pub(super) fn conclude(path: &mut RequestPath, graph: &CausalGraph<'_>, narrator
     let (Some(end), PathEnd::Reply(_)) = (&graph.end, path.ending) else {
         text.sentence(cause::obstacle(graph, narrator).unwrap_or_default());
         path.conclusion.cause = text.finish();
-        path.reason = graph.obstacle.as_ref().map_or("", Obstacle::reason).into();
+        if let Some(obstacle) = &graph.obstacle {
+            path.reason = obstacle.reason(graph.config, &graph.world).into();
+        }
         if let PathEnd::Timeout(at) = path.ending {
             path.conclusion.cost = format!(
                 "Without a repair, {client} gives up after {}.",

@@ -1,9 +1,10 @@
-//! The zoo pauses a run only at an anomaly that the store's own guarantees forbid.
+//! The zoo names the limits of a store's guarantees, and pauses a run only at an anomaly that they forbid.
 
 use kvs_player::Changes;
 use kvs_process::time::{Span, Time};
 use kvs_web::model::guide::GuideEvent;
 use kvs_web::model::start::Start;
+use kvs_web::model::zoo::guarantees::proxy_warning;
 
 use crate::page::{Page, library};
 
@@ -78,5 +79,22 @@ fn an_anomaly_is_explained_on_request_whether_or_not_it_has_paused_the_run() {
         let _changes = page.run.handle_event(GuideEvent::ReturnToAnomaly).unwrap();
 
         assert!(page.run.explanation().is_some(), "no explanation for:\n{schedule}");
+    }
+}
+
+#[test]
+fn only_a_store_with_a_single_proxy_warns_of_it() {
+    let warns = |store| proxy_warning(Page::open(store).run.player.config()).is_some();
+
+    for store in ["sharded", "linearizable"] {
+        assert!(warns(store), "{store}");
+    }
+    for store in [
+        "local",
+        "sharded?routing=sticky",
+        "linearizable?proxies=2",
+        "linearizable?roles=together",
+    ] {
+        assert!(!warns(store), "{store}");
     }
 }

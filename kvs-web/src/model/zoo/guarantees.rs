@@ -8,7 +8,7 @@ use kvs_lesson::words::sentence;
 use kvs_lesson::work::{FoundRun, SearchJob};
 use kvs_process::message::Caption;
 use kvs_process::routing::RoutingOptions;
-use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Survives};
+use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Role, Survives};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::check::implied_durability;
@@ -80,12 +80,30 @@ pub fn availability(config: &ClusterConfig) -> Option<AvailabilityClaim> {
             meaning: "A client that stays at its site is served, even while the site is cut off. This guarantee holds \
                       if no server of that site crashes, and no shard moves.",
         }),
+        Survives::AnyMinority if config.has_role(Role::Acceptor) => Some(AvailabilityClaim {
+            title: "A majority answers",
+            meaning: "It works while a majority of the acceptors, a proposer, a replica and a proxy can reach each \
+                      other.",
+        }),
         Survives::AnyMinority => Some(AvailabilityClaim {
             title: "A majority answers",
             meaning: "It works while a majority of each shard's replicas can reach each other.",
         }),
         Survives::AllBut(_) | Survives::TransientFaults => None,
     }
+}
+
+/// Says that a store depends on its only proxy, and how to change that. Returns `None` if it has none, or several.
+pub fn proxy_warning(config: &ClusterConfig) -> Option<String> {
+    config.only_proxy()?;
+    let remedy = if config.has_role(Role::Acceptor) {
+        "The option “Proxies” adds more."
+    } else {
+        "With another router, clients ask the shards directly."
+    };
+    Some(format!(
+        "Its one proxy is a single point of failure: while that is down or cut off, no client gets a reply. {remedy}"
+    ))
 }
 
 /// Returns a job that searches for a run in which the store violates `guarantee`.

@@ -14,7 +14,7 @@ use yew::prelude::*;
 use super::term::term;
 use super::time_controls::clock;
 use crate::model::work::{CheckLimit, CheckResults, GuaranteeResult, Verdicts};
-use crate::model::zoo::guarantees::{AvailabilityClaim, availability};
+use crate::model::zoo::guarantees::{AvailabilityClaim, availability, proxy_warning};
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -62,6 +62,9 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
                 { for claimed.iter().map(row) }
                 { props.player.read(|player| availability(player.config())).map(availability_row) }
             </ul>
+            if let Some(warning) = props.player.read(|player| proxy_warning(player.config())) {
+                <p class="hint" data-testid="proxy-warning">{ warning }</p>
+            }
             if let Some(note) = note { <p class="hint" data-testid="checked">{ note }</p> }
             { props.children.clone() }
             if !others.is_empty() {
