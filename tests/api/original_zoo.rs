@@ -5,12 +5,14 @@
 mod linearizable;
 #[path = "../../examples/local.rs"]
 mod local;
+mod measure;
 #[path = "../../examples/replicated.rs"]
 mod replicated;
 #[path = "../../examples/sharded.rs"]
 mod sharded;
 #[path = "../../examples/sharded_replicated.rs"]
 mod sharded_replicated;
+mod trade_offs;
 
 use kvs_core::catalog;
 use kvs_process::store::{ClusterConfig, Guarantee};
