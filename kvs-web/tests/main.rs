@@ -34,6 +34,7 @@ mod scenes;
 mod stored;
 #[path = "../../tests/support/schedule.rs"]
 mod support;
+mod tour;
 mod verdicts;
 mod work;
 mod zoo;

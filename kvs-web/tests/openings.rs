@@ -109,7 +109,7 @@ fn take_suggested_steps(store: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_suggested_steps_show_the_weakness_of_each_store() {
+fn the_suggested_steps_show_the_gain_and_the_price_of_each_store() {
     let stores = PRESETS.into_iter().chain(["primary-backup", "abd"]);
 
     let tour: Vec<String> = stores
@@ -132,6 +132,9 @@ fn a_step_that_the_reader_takes_by_hand_counts_and_others_do_not() {
     let mut page = Page::open("replicated");
 
     page.send(ALICE_PUTS);
+    assert_eq!(suggested_instruction(&mut page).as_deref(), Some("crash Berlin"));
+
+    page.apply(Command::input(Input::Crash(page.node("Berlin"))));
     assert_eq!(suggested_instruction(&mut page).as_deref(), Some("let Alice read"));
 
     page.send(ALICE_READS);

@@ -7,14 +7,11 @@ fn suggested_steps_end_with_the_lesson_and_lead_to_the_next_store() {
     let page = browse(NARROW);
     page.visit("zoo");
 
-    for step in ["Crash Berlin", "Restart Berlin", "Let Alice read"] {
+    for step in ["Let Alice read", "Crash Berlin"] {
         page.wait_for_text("[data-testid=try]", step);
         page.click("[data-testid=try]");
     }
-    page.wait_for_text(
-        "[data-testid=caption]",
-        "Alice finds no value: a confirmed write is lost.",
-    );
+    page.wait_for_text("[data-testid=caption]", "A confirmed write is lost.");
 
     page.click("[data-testid=onward]");
     page.wait_for("[data-store=replicated][aria-current]");
