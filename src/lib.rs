@@ -251,7 +251,7 @@ pub mod prelude {
         lattice::{Replica, VectorClock},
         note,
         options::{RuleSet, option, options, rules},
-        routing::{Leader, RoundRobin, Sticky},
+        routing::{Failover, Leader, RoundRobin, Sticky},
         time::{Instant, Span},
         values::{KVSOperation, KVSResponse, Key, KeyValue, Value},
     };

@@ -1,6 +1,6 @@
 //! How clients choose the server for each request.
 //!
-//! Use a built-in strategy, such as [`Sticky`] or [`Leader`], or implement [`Router`]. Both kinds implement
+//! Use a built-in strategy, such as [`Failover`] or [`Leader`], or implement [`Router`]. Both kinds implement
 //! [`Routing`], which is what a store takes.
 
 use std::sync::Arc;
@@ -15,9 +15,9 @@ use crate::erased_store::ErasedStore;
 /// A way to choose a server: the `R` of a [`KVSServer`](crate::KVSServer), or the [routing](crate::Servers::routing) of
 /// your own servers.
 ///
-/// This trait is implemented by [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] and any [`Router`] that you write. In
-/// a sharded store, the key determines the shard, and the router chooses among that shard's servers.
-#[diagnostic::on_unimplemented(note = "use `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
+/// This trait is implemented by [`Failover`], [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] and any [`Router`] that
+/// you write. In a sharded store, the key determines the shard, and the router chooses among that shard's servers.
+#[diagnostic::on_unimplemented(note = "use `Failover`, `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
 pub trait Routing: Send + Sync + 'static {
     #[doc(hidden)]
     fn add_to(self: Arc<Self>, store: &mut ErasedStore);
@@ -39,6 +39,10 @@ macro_rules! routers {
 }
 
 routers! {
+    /// Each client starts like a [`Sticky`] one, and moves on to the next server if its own doesn't reply. A read tries
+    /// every server. A write that could take effect twice stays, so its outcome is unknown, and the next request goes
+    /// to a server that replies. That server may lack the client's earlier writes.
+    Failover,
     /// Each client always uses the same server: the first client uses the first server, and so on. In a sharded store,
     /// this applies within each shard, so the first client uses `A1`, `B1`, and so on.
     Sticky,
@@ -100,6 +104,8 @@ pub struct Route<'a> {
 
 impl<R: Router> Routing for R {
     fn add_to(self: Arc<Self>, store: &mut ErasedStore) {
+        // Failover would override the router's choice.
+        store.config = store.config.clone().without_failover();
         store.config.custom.router = Some(CustomPart(Arc::new(RouterAdapter(self))));
     }
 }

@@ -43,6 +43,8 @@ pub(super) struct DataFormat {
 
 impl DataFormat {
     pub(super) fn new(config: &ClusterConfig) -> Self {
+        // Failover is up to the clients, and has no bearing on the files. So a restart may switch it on or off.
+        let config = config.clone().without_failover();
         let options = config
             .options()
             .filter(|(option, _)| !is_tunable(option))

@@ -1,6 +1,6 @@
 //! Encodes runs, schedules and a reader's work as text that fits into the fragment of a URL.
 //!
-//! A link to a run looks like `replicated?v=2&seed=42&replicas=5&at=1.25s&run=…&sum=…`. The store, its options, the
+//! A link to a run looks like `replicated?v=3&seed=42&replicas=5&at=1.25s&run=…&sum=…`. The store, its options, the
 //! seed and the time are readable, so a simple link can be written by hand. The other parts are:
 //!
 //! - `run`: the inputs, serialized with postcard, deflated if that is shorter, and encoded in base64url.
@@ -26,8 +26,10 @@ pub use self::inputs::{AT_MAX, Oversize, check_size};
 use self::payload::{CHECKSUM_CHARS, checksum};
 pub use self::payload::{Unreadable, decode_data, encode_data};
 
-/// The version of the format of links to runs. Version 1 is the same, without `fingerprint`.
-pub const VERSION: u32 = 2;
+/// The version of the format of links to runs. Version 2 has added `fingerprint`.
+pub const VERSION: u32 = 3;
+/// The first version in which clients fail over by default.
+const FAILOVER_VERSION: u32 = 3;
 /// The longest link accepted, in bytes.
 pub const LENGTH_MAX: usize = 750_000;
 /// The longest schedule in a link, in bytes.
@@ -211,14 +213,20 @@ impl LinkParts {
     fn parse(fragment: &str, catalog: &Catalog) -> Result<Self, ShareError> {
         let (store_name, query) = fragment.split_once('?').unwrap_or((fragment, ""));
         // A later version may also have other stores and parameters, so the version is the better explanation.
-        check_version(query)?;
+        let version = parse_version(query)?;
         let Some(store) = catalog.find(store_name) else {
             return Err(ShareError::UnknownStore(
                 store_name.chars().take(QUOTED_STORE_MAX).collect(),
             ));
         };
+        // A link names only the options that differed from the defaults of its time.
+        let defaults = if version < FAILOVER_VERSION {
+            store.config().without_failover()
+        } else {
+            store.config()
+        };
         let mut link = Self {
-            recording: Recording::new(store.config(), DEFAULT_SEED),
+            recording: Recording::new(defaults, DEFAULT_SEED),
             at: Time::ZERO,
             packed_inputs: None,
         };
@@ -262,13 +270,13 @@ impl LinkParts {
     }
 }
 
-fn check_version(query: &str) -> Result<(), ShareError> {
+fn parse_version(query: &str) -> Result<u32, ShareError> {
     // A link written by hand needs no version.
     let Some(version) = query.split('&').find_map(|part| part.strip_prefix("v=")) else {
-        return Ok(());
+        return Ok(VERSION);
     };
     match version.parse() {
-        Ok(1..=VERSION) => Ok(()),
+        Ok(version @ 1..=VERSION) => Ok(version),
         Ok(0) | Err(_) => Err(ShareError::BadPart("v")),
         Ok(_) => Err(ShareError::LaterVersion),
     }
@@ -444,8 +452,8 @@ mod tests {
         let cases = [
             ("", "names an unknown store"),
             ("elephant?seed=1", "elephant"),
-            ("replicated?v=3", "a later version"),
-            ("elephant?v=3&trunk=long", "a later version"),
+            ("replicated?v=4", "a later version"),
+            ("elephant?v=4&trunk=long", "a later version"),
             ("replicated?v=new", "`v`"),
             ("replicated?replicas=9000", "must be a number from 1 to 1000"),
             ("replicated?fanout=9", "fanout (9) must not exceed"),

@@ -21,13 +21,13 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-pub use self::connection::{Connection, GAVE_UP, PendingOperation, REDIRECTED, REROUTED, RETRIED, SECOND_ROUND};
+pub use self::connection::{Connection, FAILED_OVER, GAVE_UP, PendingOperation, REDIRECTED, REROUTED, RETRIED, SECOND_ROUND};
 pub use self::library::ClientLibrary;
 use self::library::{AnyLibrary, Plain};
 use self::open_requests::OpenRequests;
 pub use self::options::ClientOptions;
 pub(crate) use self::server_transactions::ServerTransactions;
-use crate::message::{Call, Fill, Label, Message, Timer, Traffic, sharding};
+use crate::message::{Call, Fill, Label, Message, Timer, Traffic, health_check, sharding};
 use crate::model::{KVSOperation, Request, Value, Workload};
 use crate::process::{Context, DetachedNode, Event, Host, NodeId, Protocol};
 use crate::routing::ClientRouter;
@@ -180,6 +180,11 @@ impl ClientNode {
         &self.connection.router
     }
 
+    /// Whether the client has ever [failed over](ClientRouter::move_on), with any of its requests.
+    pub fn has_failed_over(&self) -> bool {
+        self.router().has_failed_over() || self.open.as_ref().is_some_and(|open| open.has_failed_over())
+    }
+
     /// Whether all requests of this client have ended.
     pub fn is_idle(&self) -> bool {
         !self.is_busy()
@@ -251,6 +256,9 @@ impl ClientNode {
             Message::Invoke(call) => connection.waiting_calls.push_back(call),
             Message::Response(response) => self.library.on_response(from, &response, connection, cx),
             Message::Redirect { id, to } => connection.on_redirect(from, id, to, cx),
+            Message::HealthCheck(health_check::Message::Healthy(id)) => {
+                connection.on_healthy(from, id, &mut *self.library, cx);
+            }
             Message::Sharding(sharding::Message::WrongShard { id, epoch, hint }) => {
                 connection.on_wrong_shard(from, id, epoch, &hint, cx);
             }

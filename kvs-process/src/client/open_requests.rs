@@ -14,11 +14,12 @@ use super::library::AnyLibrary;
 use super::{ClientEvent, ClientNode, ClientTimer, Connection};
 use crate::data::SortedMap;
 use crate::message;
-use crate::message::Call;
 use crate::message::open_traffic::{Message, OpenTraffic};
+use crate::message::{Call, health_check};
 use crate::model::{ClientId, KVSOperation, Value};
 use crate::process::{Context, Effect, Event, NodeId};
 use crate::random::{Choose, Stream, StreamPurpose};
+use crate::routing::ClientRouter;
 use crate::time::{Instant, Span};
 
 /// The number of the hot key, `k1`, which gets an extra share of the requests.
@@ -46,6 +47,10 @@ pub(super) struct OpenRequests {
     /// Retry deadlines with their session numbers, earliest first. An entry is stale if it no longer matches the
     /// session's `retry_at`.
     retry_deadlines: VecDeque<(Instant, u32)>,
+    /// The router of the nested client that was active last, among those that have failed over. New requests start with
+    /// it, so that they don't all have to time out at the same dead server.
+    #[serde(skip)]
+    failed_over: Option<ClientRouter>,
 }
 
 /// A nested client, which runs one request at a time.
@@ -66,11 +71,16 @@ impl OpenRequests {
             idle_sessions: Vec::new(),
             last_session: ClientId::FIRST_OPEN_SESSION - 1,
             retry_deadlines: VecDeque::new(),
+            failed_over: None,
         }
     }
 
     pub(super) fn is_idle(&self) -> bool {
         self.idle_sessions.len() == self.sessions.len()
+    }
+
+    pub(super) fn has_failed_over(&self) -> bool {
+        self.failed_over.is_some()
     }
 
     /// Sets the timer for the next request.
@@ -108,10 +118,19 @@ impl OpenRequests {
     /// Takes an idle session from the pool and returns its number. If all sessions are busy, creates a new one with the
     /// settings of `template`.
     fn acquire_session(&mut self, template: &Connection, library: &Arc<AnyLibrary>) -> u32 {
-        if let Some(number) = self.idle_sessions.pop() {
-            return number;
+        let number = self
+            .idle_sessions
+            .pop()
+            .unwrap_or_else(|| self.add_session(template, library));
+        if let Some(router) = &self.failed_over
+            && let Some(session) = self.sessions.get_mut(&number)
+        {
+            session.client.connection.router = router.clone();
         }
+        number
+    }
 
+    fn add_session(&mut self, template: &Connection, library: &Arc<AnyLibrary>) -> u32 {
         self.last_session += 1;
         let connection = Connection::new(template.options.clone(), template.router.clone(), template.workload);
         let client = ClientNode::from_parts(connection, library.clone()).in_session(self.last_session);
@@ -129,6 +148,9 @@ impl OpenRequests {
         let was_busy = session.client.is_busy();
         let mut effects = Vec::new();
         session.client.step(event, &mut cx.collecting(&mut effects));
+        if session.client.has_failed_over() {
+            self.failed_over = Some(session.client.router().clone());
+        }
 
         for effect in effects {
             match effect {
@@ -219,6 +241,10 @@ pub(super) fn addressed_session(event: &ClientEvent) -> Option<u32> {
     let Event::Receive { message, .. } = event else {
         return None;
     };
-    let session = message.replied_to()?.client.session;
+    let id = match message {
+        message::Message::HealthCheck(health_check::Message::Healthy(id)) => *id,
+        _ => message.replied_to()?,
+    };
+    let session = id.client.session;
     (session >= ClientId::FIRST_OPEN_SESSION).then_some(session)
 }

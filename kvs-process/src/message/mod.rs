@@ -7,6 +7,7 @@
 //! Figures and reports know nothing about protocols. They learn about a message from its [`Label`].
 
 mod client;
+pub mod health_check;
 mod kind;
 mod label;
 pub mod open_traffic;
@@ -76,12 +77,16 @@ pub enum Message {
     OpenTraffic(open_traffic::Message),
     /// Server to server: a message of the store's own protocol.
     Peer(PeerMessage),
+    /// Between a client and a server: a check whether the server is up, or its reply.
+    HealthCheck(health_check::Message),
 }
 
 const COMMON_KINDS: &[MessageKind] = &[
     MessageKind::new("Request", Color::Request, "a client's request"),
     MessageKind::new("Response", Color::Response, "a server's reply"),
     MessageKind::new("Redirect", Color::Rejection, "sends the client to another server"),
+    MessageKind::new("HealthCheck", Color::Query, "asks whether a server is up"),
+    MessageKind::new("Healthy", Color::Answer, "the server is up"),
     MessageKind::new("View", Color::Election, "a new shard map"),
     MessageKind::new("ViewRequest", Color::Election, "asks for a newer shard map"),
     MessageKind::new("Handoff", Color::Transfer, "keys that move to their new owner"),
@@ -138,6 +143,7 @@ impl Message {
         let label = match self {
             Self::Peer(message) | Self::Library(message) => return message.label(),
             Self::Sharding(message) => Label::lazy(message.into(), message).worded_by(message),
+            Self::HealthCheck(message) => Label::lazy(message.into(), message).worded_by(message),
             _ => Label::lazy(self.into(), self),
         };
         label.among(COMMON_KINDS)
@@ -166,6 +172,7 @@ impl Message {
                 | Self::Library(_)
                 | Self::Sharding(_)
                 | Self::Peer(_)
+                | Self::HealthCheck(_)
         )
     }
 
@@ -220,6 +227,7 @@ impl fmt::Display for Message {
             Self::Noticed(noticed) => noticed.notice.fmt(f),
             Self::Sharding(message) => message.fmt(f),
             Self::OpenTraffic(message) => message.fmt(f),
+            Self::HealthCheck(message) => message.fmt(f),
             Self::Peer(message) | Self::Library(message) => message.label().fmt(f),
         }
     }

@@ -17,7 +17,7 @@ use serde::{Serialize, Serializer};
 use super::hosted::{AnyHosted, Capabilities, Hosted};
 use super::{Effect, Event, Host, NodeId, Process, SendWhen, SourceLine, Timer, fields};
 use crate::data::{Data, SortedSet};
-use crate::message::{Codec, Message, sharding};
+use crate::message::{Codec, Message, health_check, sharding};
 use crate::model::{KVSResponse, Key, KeyValue, RequestId, StateMachine, Value};
 use crate::options::OptionSpec;
 use crate::routing::map::ShardMap;
@@ -108,10 +108,10 @@ impl Server {
     /// Handles one event. Until the process has booted, it ignores all events except [`Event::Boot`].
     pub fn step(&mut self, event: Event, host: Host<'_>) {
         if let Event::Receive { from, message } = &event {
-            if let Some(refusal) = self.wrong_shard_refusal(host.me, message) {
+            if let Some(reply) = self.reply_without_process(host.me, message) {
                 host.effects.push(Effect::Send {
                     to: *from,
-                    message: refusal,
+                    message: reply,
                     leaves: SendWhen::AtOnce,
                     line: SourceLine::Unknown,
                 });
@@ -130,6 +130,16 @@ impl Server {
         // The step may change the values, so discard the cached copy.
         self.cached_values = OnceBox::new();
         self.hosted.step(event, host, &self.rules_off);
+    }
+
+    /// Returns the reply to a message that the process doesn't get to see.
+    fn reply_without_process(&self, me: NodeId, message: &Message) -> Option<Message> {
+        match message {
+            Message::HealthCheck(health_check::Message::HealthCheck(id)) => {
+                Some(Message::HealthCheck(health_check::Message::Healthy(*id)))
+            }
+            _ => self.wrong_shard_refusal(me, message),
+        }
     }
 
     /// Returns the refusal to send back if `message` is a request for a key outside this server's fixed shard.

@@ -16,7 +16,7 @@ use serde::Serialize;
 
 use self::map::ShardMap;
 use self::view::{Shard, ShardName, ShardView};
-use crate::data::{CustomPart, SortedMap};
+use crate::data::{CustomPart, SortedMap, SortedSet};
 use crate::model::{KVSOperation, Key, Request, RequestId};
 use crate::node_id::NodeId;
 use crate::options::choices;
@@ -24,8 +24,8 @@ use crate::options::choices;
 choices! {
     /// How a client picks a server of a shard, unless the user names one.
     pub enum RoutingOptions {
-        /// Each client stays with one server per shard: the n-th client uses the n-th server. In consensus-based
-        /// stores, the client moves on to the next server after a timeout.
+        /// Each client stays with one server per shard: the n-th client uses the n-th server. In stores with
+        /// quorums or a log, the client still moves on to the next server after a timeout.
         Sticky = ("sticky", "Always the same one"),
         /// Each request goes to the next server.
         RoundRobin = ("round-robin", "Round robin"),
@@ -35,14 +35,24 @@ choices! {
         /// All requests go to a proxy in front of the shards. The proxy forwards the n-th client's requests to the n-th
         /// server of the key's shard.
         Proxy = ("proxy", "Through a proxy"),
+        /// Each client stays with one server per shard as long as that server replies. After a timeout, a read moves on
+        /// to the next server. A write that could take effect twice stays, and the next request moves on.
+        Failover = ("failover", "Fail over"),
+    }
+}
+
+impl RoutingOptions {
+    /// Whether a client keeps using its own server of each shard, at least as long as that server replies.
+    pub fn keeps_server(self) -> bool {
+        matches!(self, Self::Sticky | Self::Failover)
     }
 }
 
 /// Where a client may retry a request that got no reply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub enum RetryPolicy {
-    /// At the same server, because another one would execute the request again. With [`RoutingOptions::Leader`], the
-    /// client still moves on to the next server, to find the leader.
+    /// At the same server, because another one would execute the request again. A client still moves on to find the
+    /// [leader](RoutingOptions::Leader), or to [fail over](RoutingOptions::Failover) with a read.
     #[default]
     SameServer,
     /// A read may be retried at any server. A write is retried at the same server, which can recognize the duplicate.
@@ -66,10 +76,16 @@ pub struct ClientRouter {
     /// Selects the server for the next request. Normally, this is an index into the shard's servers, modulo their
     /// number. If `site_count` is set, it is the number of the client's site (data center) instead.
     next: u32,
-    /// The preferred server of each shard, which overrides `next`. Only used if there are several shards.
+    /// The preferred server of each shard, which overrides `next`. Only used with several shards, or with sites.
     #[serde(skip_serializing_if = "SortedMap::is_empty")]
     preferred: SortedMap<ShardName, NodeId>,
     retry_policy: RetryPolicy,
+    /// The servers to which the client has failed over, and which haven't replied since.
+    #[serde(skip_serializing_if = "SortedSet::is_empty")]
+    unconfirmed: SortedSet<NodeId>,
+    /// Whether the client has ever failed over.
+    #[serde(skip)]
+    has_failed_over: bool,
     /// Whether the next request should go to the server that responded last.
     #[serde(skip)]
     follows_responder: bool,
@@ -79,7 +95,7 @@ pub struct ClientRouter {
     /// The proxy that gets all requests, if the store has one.
     #[serde(skip)]
     proxy: Option<NodeId>,
-    /// The number of sites (data centers). Set if the client must stay at its site even when servers join or leave.
+    /// The number of sites (data centers). Set if the client prefers its site even when servers join or leave.
     #[serde(skip)]
     site_count: Option<u32>,
 }
@@ -88,12 +104,19 @@ impl ClientRouter {
     /// Creates a router. Its first request goes to the server with index `first` in the shard, modulo the number of
     /// servers.
     pub fn new(options: RoutingOptions, map: Arc<ShardMap>, first: u32, retry_policy: RetryPolicy) -> Self {
+        // A read changes nothing, so it can fail over even if a write can't.
+        let retry_policy = match (options, retry_policy) {
+            (RoutingOptions::Failover, RetryPolicy::SameServer) => RetryPolicy::ReadsAnywhere,
+            _ => retry_policy,
+        };
         Self {
             options,
             map,
             next: first,
             preferred: SortedMap::new(),
             retry_policy,
+            unconfirmed: SortedSet::new(),
+            has_failed_over: false,
             follows_responder: true,
             custom: None,
             proxy: None,
@@ -196,22 +219,22 @@ impl ClientRouter {
     /// Returns the server for the next request to a shard; None if there is none.
     pub fn server(&self, shard: usize) -> Option<NodeId> {
         let shard = self.map.view().shards.get(shard)?;
-        if let Some(site_count) = self.site_count {
-            return shard.server_at(self.next, site_count);
-        }
         if let Some(preferred) = self.preferred.get(&shard.name)
             && shard.nodes.contains(preferred)
         {
             return Some(*preferred);
         }
+        if let Some(site_count) = self.site_count {
+            return shard.server_at(self.next, site_count);
+        }
         let index = (self.next as usize).checked_rem(shard.nodes.len())?;
         Some(shard.nodes[index])
     }
 
-    /// Sends future requests to `leader` if the strategy is [`RoutingOptions::Leader`]. Does nothing otherwise.
-    pub fn follow(&mut self, leader: NodeId) {
-        if self.options == RoutingOptions::Leader {
-            self.prefer(leader);
+    /// Sends future requests to `server`, if the strategy is to seek a server that serves them. Does nothing otherwise.
+    pub fn follow(&mut self, server: NodeId) {
+        if matches!(self.options, RoutingOptions::Leader | RoutingOptions::Failover) {
+            self.prefer(server);
         }
     }
 
@@ -220,11 +243,33 @@ impl ClientRouter {
         let Some(shard) = self.map.view().shard_of(server) else {
             return;
         };
-        if self.map.view().shards.len() > 1 {
+        if self.map.view().shards.len() > 1 || self.site_count.is_some() {
             self.preferred.insert(shard.name.clone(), server);
         } else if let Some(index) = self.index_in_shard(server) {
             self.next = index;
         }
+    }
+
+    /// Whether the strategy is [`RoutingOptions::Failover`].
+    pub fn fails_over(&self) -> bool {
+        self.options == RoutingOptions::Failover
+    }
+
+    /// Whether the client has ever [failed over](Self::move_on).
+    pub fn has_failed_over(&self) -> bool {
+        self.has_failed_over
+    }
+
+    /// Whether a write has to wait until `server` has passed a health check. That is so if the client has failed over
+    /// to the server without hearing from it, and couldn't take the write elsewhere if the server were down, too.
+    pub(crate) fn needs_health_check(&self, server: NodeId) -> bool {
+        self.retry_policy != RetryPolicy::Anywhere && self.unconfirmed.contains(&server)
+    }
+
+    /// Returns how many other servers the shard of `server` has.
+    pub(crate) fn alternatives_to(&self, server: NodeId) -> u32 {
+        let servers = self.map.view().shard_of(server).map_or(1, |shard| shard.nodes.len());
+        u32::try_from(servers - 1).unwrap_or(u32::MAX)
     }
 
     /// Whether the choice of servers is independent of responses and timeouts.
@@ -249,29 +294,42 @@ impl ClientRouter {
         }
     }
 
+    /// Sends future requests to the server after `unresponsive`. Returns true if the client thereby fails over: its
+    /// strategy is [`RoutingOptions::Failover`], and the shard has another server.
+    pub fn move_on(&mut self, unresponsive: NodeId) -> bool {
+        let next = self.successor(unresponsive);
+        self.prefer(next);
+
+        let is_failover = self.fails_over() && next != unresponsive;
+        if is_failover {
+            self.unconfirmed.insert(next);
+            self.has_failed_over = true;
+        }
+        is_failover
+    }
+
     /// Handles a response from a server.
     pub fn on_response(&mut self, server: NodeId) {
+        self.unconfirmed.remove(&server);
         if self.follows_responder {
             self.follow(server);
         }
     }
 
     /// Handles a request on which the client has given up. Depending on the retry policy, later requests go to the next
-    /// server.
-    pub fn on_give_up(&mut self, unresponsive: NodeId) {
+    /// server. Returns true if the client thereby [fails over](Self::move_on).
+    pub fn on_give_up(&mut self, unresponsive: NodeId) -> bool {
         let moves_on = match self.retry_policy {
             RetryPolicy::ReadsAnywhere => true,
             RetryPolicy::SameServer => self.options == RoutingOptions::Leader,
             // Each retry has already moved on to the next server.
             RetryPolicy::Anywhere => false,
         };
-        if moves_on {
-            self.prefer(self.successor(unresponsive));
-        }
+        moves_on && self.move_on(unresponsive)
     }
 
-    /// Handles a server that has declined a request. With [`RoutingOptions::Leader`], later requests go to the next
-    /// server.
+    /// Handles a server that has declined a request. If the client [follows](Self::follow) servers, later requests go
+    /// to the next one.
     pub fn on_declined(&mut self, server: NodeId) {
         self.follow(self.successor(server));
     }

@@ -8,7 +8,7 @@ use crate::client::{ClientNode, ServerTransactions};
 use crate::process::{NodeId, Server};
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{Shard, ShardName, ShardView};
-use crate::routing::{ClientRouter, RoutingOptions};
+use crate::routing::ClientRouter;
 
 impl ClusterConfig {
     /// Creates the nodes: servers first, then clients.
@@ -73,9 +73,8 @@ impl ClusterConfig {
             .with_custom(self.custom.router.clone())
             .with_proxy(self.proxy());
 
-        let stays_at_one_site =
-            self.replication().gossips() && self.sharding.is_some() && self.routing == RoutingOptions::Sticky;
-        if stays_at_one_site {
+        let prefers_one_site = self.replication().gossips() && self.sharding.is_some() && self.routing.keeps_server();
+        if prefers_one_site {
             router.pinned_to_site(self.sites())
         } else {
             router

@@ -118,6 +118,15 @@ impl ClusterConfig {
         self
     }
 
+    /// Returns this store with sticky routing in place of failover.
+    #[must_use]
+    pub fn without_failover(self) -> Self {
+        match self.routing {
+            RoutingOptions::Failover => self.routed(RoutingOptions::Sticky),
+            _ => self,
+        }
+    }
+
     /// Returns this store with another type of values.
     #[must_use]
     pub fn with_values(self, values: impl ValueType) -> Self {

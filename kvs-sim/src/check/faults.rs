@@ -6,6 +6,7 @@
 //!
 //! This file adds methods to [`CheckedRun`].
 
+use kvs_process::client::ClientNode;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
@@ -68,7 +69,7 @@ impl CheckedRun<'_> {
         if self.may_have_tie() {
             faults.insert(Fault::Tie);
         }
-        if self.has_roaming_client(initial_map) {
+        if self.has_roaming_client(initial_map) || self.has_failed_over_to_other_copy() {
             faults.insert(Fault::Roaming);
         }
         if faults.contains(&Fault::Crash) && is_stuck(self.config, self.world) {
@@ -155,7 +156,13 @@ impl CheckedRun<'_> {
         false
     }
 
-    /// Whether a client has switched servers.
+    /// Whether a client has failed over, in a store whose servers may have different data.
+    fn has_failed_over_to_other_copy(&self) -> bool {
+        let mut clients = self.config.client_ids().filter_map(|id| self.world.node(id).as_client());
+        !self.config.acts_as_one_copy() && clients.any(ClientNode::has_failed_over)
+    }
+
+    /// Whether the inputs have made a client switch servers.
     fn has_roaming_client(&self, initial_map: &ShardMap) -> bool {
         if self.config.sharding.is_some() {
             self.has_call_past_router(initial_map)

@@ -6,6 +6,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::message::{Message, MessageKind};
+use kvs_process::routing::RoutingOptions;
 use kvs_process::store::ClusterConfig;
 
 /// The timer on which a client resends an unanswered request.
@@ -15,6 +16,7 @@ const RETRY_TIMER: &str = "Retry";
 pub fn message_kinds(config: &ClusterConfig) -> Vec<MessageKind> {
     let is_used = |kind: &&MessageKind| match kind.name {
         "Request" | "Response" | "Redirect" => true,
+        "HealthCheck" | "Healthy" => config.routing == RoutingOptions::Failover,
         // The remaining common kinds belong to sharding.
         _ => config.sharding.is_some(),
     };

@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::routing::RetryPolicy;
+use kvs_process::routing::{RetryPolicy, RoutingOptions};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
     Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, PartNames, Replication, Role, Store, StoreInfo,
@@ -46,6 +46,7 @@ pub fn store() -> Store {
         INFO,
         ClusterConfig {
             servers: 3,
+            routing: RoutingOptions::Failover,
             client,
             ..ClusterConfig::new(Options::default())
         },

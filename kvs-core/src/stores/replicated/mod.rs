@@ -49,7 +49,7 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let gossip = ClusterConfig::new(GossipConfig::default()).with_values(CrdtType::named("mv-register"));
-    Store::new(INFO, ClusterConfig { servers: 3, ..gossip })
+    Store::new(INFO, ClusterConfig { servers: 3, ..gossip }.routed(RoutingOptions::Failover))
 }
 
 impl StoreProtocol for GossipConfig {
@@ -96,7 +96,7 @@ impl StoreProtocol for GossipConfig {
 
         if let Some(guarantee) = causal_guarantee(config) {
             claims.push(Claim::new(guarantee, data_loss));
-        } else if config.routing != RoutingOptions::RoundRobin && config.custom.router.is_none() {
+        } else if clients_never_move(config) {
             // A client that stays with one replica never sees older data than that replica has shown it before.
             let ended_by = [
                 &[Fault::Crash, Fault::Wipe, Fault::Roaming, Fault::Resharding],
@@ -124,7 +124,7 @@ impl StoreProtocol for GossipConfig {
         // A request may have to wait for one particular replica: either for a write that the request depends on, or for
         // keys that this replica has yet to hand over.
         let may_wait = self.delivery == Delivery::Causal || checks_dependencies(config) || config.sharding.is_some();
-        let clients_stay = config.routing == RoutingOptions::Sticky && config.custom.router.is_none();
+        let clients_stay = config.routing.keeps_server() && config.custom.router.is_none();
         if !may_wait {
             Some(Survives::AllBut(1))
         } else if clients_stay {
@@ -221,6 +221,11 @@ impl GossipConfig {
             rumors
         }
     }
+}
+
+/// Whether each client uses one replica of each shard, even if that replica doesn't reply.
+fn clients_never_move(config: &ClusterConfig) -> bool {
+    matches!(config.routing, RoutingOptions::Sticky | RoutingOptions::Proxy) && config.custom.router.is_none()
 }
 
 /// Whether the value with the later timestamp wins.

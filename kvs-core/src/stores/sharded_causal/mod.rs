@@ -3,6 +3,7 @@
 //! A *site* has one replica of every shard. Each value carries the versions that it depends on, and a replica hides the
 //! value until its site has received all of them.
 
+use kvs_process::routing::RoutingOptions;
 use kvs_process::store::component::sharding::{Misrouted, ShardingOptions};
 use kvs_process::store::{ClusterConfig, Figure, Shards, Store, StoreInfo};
 use kvs_process::time::Span;
@@ -41,6 +42,6 @@ pub fn store() -> Store {
         anti_entropy_interval: Span::from_secs(2),
         ..GossipConfig::default()
     };
-    let causal = ClusterConfig::new(gossip).with_values(CrdtType::named("causal"));
+    let causal = ClusterConfig::new(gossip).with_values(CrdtType::named("causal")).routed(RoutingOptions::Failover);
     Store::new(INFO, ClusterConfig { clients: 3, ..causal }.sharded(shards))
 }

@@ -7,6 +7,7 @@
 //!
 //! Requests are numbered within a *session*, a sequence of operations in which each ends before the next begins.
 
+mod health_check;
 mod pending;
 mod responses;
 mod retries;
@@ -17,10 +18,11 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
+use self::health_check::HealthCheck;
 pub use self::pending::PendingOperation;
 use self::pending::SentRequest;
 pub use self::responses::SECOND_ROUND;
-pub use self::retries::{GAVE_UP, REDIRECTED, REROUTED, RETRIED};
+pub use self::retries::{FAILED_OVER, GAVE_UP, REDIRECTED, REROUTED, RETRIED};
 use super::{ClientLibrary, ClientNode, ClientOptions, ClientTimer};
 use crate::data::SortedMap;
 use crate::message::{Call, Message, Return};
@@ -171,12 +173,15 @@ impl Connection {
         library: &mut (impl ClientLibrary + ?Sized),
         cx: &mut Context<'_, ClientNode>,
     ) {
-        let in_flight = match to {
+        let mut in_flight = match to {
             Some(server) => vec![SentRequest::new(server, request.clone())],
             None => self.route(&request),
         };
-        for SentRequest { server, request, .. } in &in_flight {
-            library.transmit(*server, request, cx);
+        for sent in &mut in_flight {
+            if to.is_none() && request.op.is_write() && self.router.needs_health_check(sent.server) {
+                sent.health_check = Some(HealthCheck::Unanswered);
+            }
+            sent.transmit(library, cx);
         }
 
         self.router.rotate();
@@ -232,6 +237,10 @@ impl Connection {
     pub fn start_session(&mut self) {
         self.session += 1;
         self.last_sequence = 0;
+        // A client that fails over relies on `seen` to find its earlier writes at the next server.
+        if self.router.fails_over() {
+            return;
+        }
         // New operations shouldn't wait for versions that only the old session has seen. `contexts` is kept, because
         // the client has still read those values.
         self.seen = Seen {

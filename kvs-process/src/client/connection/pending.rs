@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Serialize, Serializer};
 
+use super::HealthCheck;
 use crate::data::SortedMap;
 use crate::message::Call;
 use crate::model::{Key, KeyEntry, Request};
@@ -36,6 +37,11 @@ impl PendingOperation {
         self.in_flight.first().map(|sent| sent.server)
     }
 
+    /// Returns the state of the health check, if the request needs one.
+    pub(super) fn health_check(&self) -> Option<HealthCheck> {
+        self.in_flight.first()?.health_check
+    }
+
     /// Whether a multi-key read has received a result for each of `keys`.
     pub(super) fn has_results_for(&self, keys: &[Key]) -> bool {
         keys.iter().all(|key| self.partial_results.contains_key(key))
@@ -63,6 +69,9 @@ pub(super) struct SentRequest {
     /// other servers.
     pub(super) initial_server: NodeId,
     pub(super) request: Arc<Request>,
+    /// None unless the request is a write whose server has to pass a health check first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) health_check: Option<HealthCheck>,
 }
 
 impl SentRequest {
@@ -71,6 +80,7 @@ impl SentRequest {
             server,
             initial_server: server,
             request,
+            health_check: None,
         }
     }
 }

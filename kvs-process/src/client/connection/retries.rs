@@ -5,12 +5,13 @@
 
 use alloc::sync::Arc;
 
-use super::{Connection, PendingOperation, SentRequest};
+use super::{Connection, HealthCheck, PendingOperation, SentRequest};
 use crate::client::{ClientLibrary, ClientNode, ClientTimer};
 use crate::message::Message;
 use crate::model::transaction::TransactionOp;
-use crate::model::{KVSOperation, Outcome, Request, RequestId};
+use crate::model::{KVSOperation, Outcome, Request, RequestId, VectorClock};
 use crate::process::{Context, Mark, NodeId, StoreContext};
+use crate::routing::ClientRouter;
 use crate::routing::view::ShardView;
 
 /// The client retries after a timeout.
@@ -18,6 +19,9 @@ pub const RETRIED: Mark = Mark("sends the request again");
 
 /// The client has given up; the outcome of the operation is unknown.
 pub const GAVE_UP: Mark = Mark("gives up, because no result has arrived in time");
+
+/// The client has left a server that doesn't reply.
+pub const FAILED_OVER: Mark = Mark("switches to the next replica, because no reply has arrived");
 
 /// The client has learned that another shard owns its key.
 pub const REROUTED: Mark = Mark("sends the request to the key's owner");
@@ -48,10 +52,16 @@ impl Connection {
         let pending = self.pending.as_mut()?;
         let sequence = u64::from(pending.request.id.sequence);
         let is_server_chosen_by_user = pending.is_server_chosen_by_user();
-        if pending.retries >= self.options.retries {
+        if pending.retries >= self.options.retries && !pending.has_untried_server(&self.router) {
             cx.mark(GAVE_UP, sequence);
-            if !is_server_chosen_by_user && let Some(sent) = pending.in_flight.first() {
-                self.router.on_give_up(sent.server);
+            if !is_server_chosen_by_user {
+                // Any part of a split request may be stuck, but other strategies than failover look only at the first.
+                let parts = if self.router.fails_over() { usize::MAX } else { 1 };
+                for sent in pending.in_flight.iter().take(parts) {
+                    if self.router.on_give_up(sent.server) {
+                        cx.mark(FAILED_OVER, sequence);
+                    }
+                }
             }
             return self.pending.take();
         }
@@ -62,19 +72,13 @@ impl Connection {
         cx.mark(RETRIED, sequence);
 
         for sent in &mut pending.in_flight {
-            let next = match &sent.request.op {
-                // There is only one timestamp server, so the retry has nowhere else to go.
-                KVSOperation::Transaction(TransactionOp::Timestamp) => sent.initial_server,
-                op => self
-                    .router
-                    .retry_target(sent.initial_server, is_server_chosen_by_user, op.is_write()),
-            };
-            if next != sent.initial_server && !is_server_chosen_by_user {
-                self.router.prefer(next);
+            let next = sent.retry_target(&self.router, is_server_chosen_by_user);
+            if next != sent.initial_server && !is_server_chosen_by_user && self.router.move_on(sent.initial_server) {
+                cx.mark(FAILED_OVER, sequence);
             }
             sent.initial_server = next;
             sent.server = next;
-            library.transmit(next, &sent.request, cx);
+            sent.transmit(library, cx);
         }
         cx.set_timer(ClientTimer::Retry, self.options.retry_after);
         None
@@ -84,7 +88,15 @@ impl Connection {
     /// a new session begins.
     #[track_caller]
     pub fn give_up(&mut self, pending: &PendingOperation, may_take_effect: bool, cx: &mut Context<'_, ClientNode>) {
-        let outcome = if may_take_effect {
+        let health_check = pending.health_check();
+        if health_check == Some(HealthCheck::Passed) {
+            // A server that is up may hold the write until it has all updates that the client has seen. If a crash has
+            // erased one of them, no server would ever serve this client again.
+            self.seen.updates = VectorClock::default();
+        }
+
+        let was_sent = health_check != Some(HealthCheck::Unanswered);
+        let outcome = if may_take_effect && was_sent {
             self.start_session();
             Outcome::Maybe
         } else {
@@ -167,6 +179,31 @@ impl Connection {
         if let Some(pending) = &mut self.pending {
             pending.reroutes += 1;
             pending.in_flight.splice(index..=index, rerouted);
+        }
+    }
+}
+
+impl PendingOperation {
+    /// Whether the request can fail over to a server that it hasn't tried. It does so even if its retries are used up.
+    fn has_untried_server(&self, router: &ClientRouter) -> bool {
+        let has_untried_server = |sent: &SentRequest| {
+            let moves_on = sent.retry_target(router, self.is_server_chosen_by_user()) != sent.initial_server;
+            moves_on && self.retries < router.alternatives_to(sent.initial_server)
+        };
+        router.fails_over() && self.in_flight.iter().any(has_untried_server)
+    }
+}
+
+impl SentRequest {
+    /// Returns the server for the next attempt.
+    fn retry_target(&self, router: &ClientRouter, is_server_chosen_by_user: bool) -> NodeId {
+        match &self.request.op {
+            // There is only one timestamp server, so the retry has nowhere else to go.
+            KVSOperation::Transaction(TransactionOp::Timestamp) => self.initial_server,
+            op => {
+                let may_take_effect = op.is_write() && !self.is_withheld();
+                router.retry_target(self.initial_server, is_server_chosen_by_user, may_take_effect)
+            }
         }
     }
 }

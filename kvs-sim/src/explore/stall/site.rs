@@ -6,6 +6,7 @@
 
 use alloc::vec::Vec;
 
+use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::store::Sites;
 
@@ -83,8 +84,12 @@ fn has_any_crashed(servers: &[NodeId], runner: &Runner) -> bool {
     })
 }
 
-/// Whether a client has ever addressed a request to a server outside of `site`.
+/// Whether a client has ever failed over, or addressed a request to a server outside of `site`.
 fn has_left_site(client: NodeId, site: &[NodeId], runner: &Runner) -> bool {
+    let node = runner.world().node(client);
+    if node.as_client().is_some_and(ClientNode::has_failed_over) {
+        return true;
+    }
     runner.inputs().iter().any(|(_, input)| match input {
         Input::Call { client: caller, call } if *caller == client => call.to.is_some_and(|to| !site.contains(&to)),
         _ => false,

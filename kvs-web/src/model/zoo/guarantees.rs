@@ -7,7 +7,6 @@ use kvs_lesson::share::{self, ShareError};
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::{FoundRun, SearchJob};
 use kvs_process::message::Caption;
-use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Survives};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -172,7 +171,7 @@ impl Example {
     fn siblings_note(&self) -> &'static str {
         let config = &self.recording.config;
         let looks_causal =
-            config.causality_tracking() == Some(CausalityTracking::Dots) && config.routing == RoutingOptions::Sticky;
+            config.causality_tracking() == Some(CausalityTracking::Dots) && config.routing.keeps_server();
         if looks_causal && self.found.name == Guarantee::CausalConsistency.title() {
             " Each key has its own clock, which doesn't track dependencies on other keys."
         } else {

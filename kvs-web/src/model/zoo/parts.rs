@@ -242,7 +242,7 @@ impl<'a> StoreType<'a> {
 
     fn with_router(&self, router: RoutingOptions) -> Result<ClusterConfig, PartError> {
         match router {
-            RoutingOptions::RoundRobin | RoutingOptions::Leader if self.replicas() == 1 => {
+            RoutingOptions::RoundRobin | RoutingOptions::Leader | RoutingOptions::Failover if self.replicas() == 1 => {
                 Err(PartError::NeedsReplicas)
             }
             RoutingOptions::Leader if !self.config.replication().may_have_leader() => {
@@ -350,6 +350,7 @@ fn describe_router(router: RoutingOptions) -> &'static str {
         RoutingOptions::RoundRobin => "Each request goes to the next replica.",
         RoutingOptions::Leader => "Clients look for the leader, and stay with it.",
         RoutingOptions::Proxy => "A proxy forwards each request to its shard.",
+        RoutingOptions::Failover => "A client moves on if its replica doesn't reply.",
     }
 }
 
