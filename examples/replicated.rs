@@ -5,8 +5,8 @@ use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::Siblings;
 
-pub(crate) fn store() -> KVSServer<Siblings, Gossip, Sticky> {
-    KVSServer::new(Gossip::default(), Sticky).replicas(3)
+pub(crate) fn store() -> KVSServer<Siblings, Gossip, Failover> {
+    KVSServer::new(Gossip::default(), Failover).replicas(3)
 }
 
 fn main() -> Result<(), Error> {

@@ -5,9 +5,9 @@ use kvs_zoo::backend::{Gossip, Sharded};
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::Causal;
 
-pub(crate) fn store() -> KVSServer<Causal, Sharded<Gossip>, Sticky> {
+pub(crate) fn store() -> KVSServer<Causal, Sharded<Gossip>, Failover> {
     // ANCHOR: compose
-    let store = KVSServer::<Causal, _, _>::new(Sharded::new(3, Gossip::default()), Sticky).replicas(3);
+    let store = KVSServer::<Causal, _, _>::new(Sharded::new(3, Gossip::default()), Failover).replicas(3);
     // ANCHOR_END: compose
     store.option("spares", 0)
 }

@@ -17,7 +17,9 @@ use crate::erased_store::ErasedStore;
 ///
 /// This trait is implemented by [`Failover`], [`Sticky`], [`RoundRobin`], [`Leader`], [`Proxy`] and any [`Router`] that
 /// you write. In a sharded store, the key determines the shard, and the router chooses among that shard's servers.
-#[diagnostic::on_unimplemented(note = "use `Failover`, `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`")]
+#[diagnostic::on_unimplemented(
+    note = "use `Failover`, `Sticky`, `RoundRobin`, `Leader` or `Proxy`, or implement `Router`"
+)]
 pub trait Routing: Send + Sync + 'static {
     #[doc(hidden)]
     fn add_to(self: Arc<Self>, store: &mut ErasedStore);

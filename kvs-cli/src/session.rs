@@ -86,9 +86,9 @@ impl ClientSession {
         if let Some(key) = op.written()
             && !servers.is_empty()
         {
-            let reads = servers.iter().map(|&server| Call {
+            let reads = servers.iter().map(|&to| Call {
                 op: KVSOperation::Get(key.clone()),
-                to: Some(server),
+                to,
             });
             let outcomes = self.run(reads.collect())?;
             // Give up if no read was answered: a write that doesn't know what it replaces could succeed without effect.
@@ -97,7 +97,7 @@ impl ClientSession {
             }
         }
 
-        let to = servers.first().copied();
+        let to = servers.first().copied().flatten();
         self.run(vec![Call { op, to }])?.pop().ok_or_else(stopped_error)
     }
 
@@ -145,7 +145,7 @@ impl ClientSession {
 
     /// Returns the servers from which the client has to read a key before writing it, to learn which versions the write
     /// replaces. The write is then sent to the first server in the list. The list is empty if no read is needed.
-    fn servers_to_read_before(&self, op: &KVSOperation) -> Vec<NodeId> {
+    fn servers_to_read_before(&self, op: &KVSOperation) -> Vec<Option<NodeId>> {
         let (KVSOperation::Put(key, _) | KVSOperation::Delete(key)) = op else {
             return Vec::new();
         };
@@ -157,14 +157,21 @@ impl ClientSession {
         let router = self.client.router();
         let shard = router.shard(key);
         let first = router.server(shard);
-        let mut servers = Vec::from_iter(first);
+        let mut servers = vec![self.pinned_server(shard)];
         if matches!(op, KVSOperation::Delete(_)) {
             // A delete removes only the versions that the client has seen. The first replica may not have every version
             // yet, so read from the other replicas too.
             let replicas = &router.map().view().shards[shard].nodes;
-            servers.extend(replicas.iter().copied().filter(|&node| Some(node) != first));
+            servers.extend(replicas.iter().copied().map(Some).filter(|node| *node != first));
         }
         servers
+    }
+
+    /// Returns the server that a read and the following write must name in order to reach the same replica. A client
+    /// that fails over needs none: it writes to the replica that has answered the read, and a name would hold it back.
+    fn pinned_server(&self, shard: usize) -> Option<NodeId> {
+        let router = self.client.router();
+        router.server(shard).filter(|_| !router.fails_over())
     }
 
     fn check_call(&self, op: &KVSOperation) -> Result<()> {

@@ -49,10 +49,12 @@ fn entry_describe_timer(timer: &ProcessTimer) -> Label { ProcessState::describe_
 #[derive(Clone, Copy)] struct Sticky;
 #[derive(Clone, Copy)] struct RoundRobin;
 #[derive(Clone, Copy)] struct Leader;
+#[derive(Clone, Copy)] struct Failover;
 
 impl Sticky { fn routing(self) -> &str { "sticky" } }
 impl RoundRobin { fn routing(self) -> &str { "round-robin" } }
 impl Leader { fn routing(self) -> &str { "leader" } }
+impl Failover { fn routing(self) -> &str { "failover" } }
 
 #[derive(Clone, Default)]
 struct Servers<P> {

@@ -21,7 +21,9 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-pub use self::connection::{Connection, FAILED_OVER, GAVE_UP, PendingOperation, REDIRECTED, REROUTED, RETRIED, SECOND_ROUND};
+pub use self::connection::{
+    Connection, FAILED_OVER, GAVE_UP, PendingOperation, REDIRECTED, REROUTED, RETRIED, SECOND_ROUND,
+};
 pub use self::library::ClientLibrary;
 use self::library::{AnyLibrary, Plain};
 use self::open_requests::OpenRequests;

@@ -6,9 +6,9 @@ use alloc::vec::Vec;
 use super::{ClusterConfig, Node};
 use crate::client::{ClientNode, ServerTransactions};
 use crate::process::{NodeId, Server};
+use crate::routing::ClientRouter;
 use crate::routing::map::{Placement, ShardMap};
 use crate::routing::view::{Shard, ShardName, ShardView};
-use crate::routing::ClientRouter;
 
 impl ClusterConfig {
     /// Creates the nodes: servers first, then clients.

@@ -158,7 +158,10 @@ impl CheckedRun<'_> {
 
     /// Whether a client has failed over, in a store whose servers may have different data.
     fn has_failed_over_to_other_copy(&self) -> bool {
-        let mut clients = self.config.client_ids().filter_map(|id| self.world.node(id).as_client());
+        let mut clients = self
+            .config
+            .client_ids()
+            .filter_map(|id| self.world.node(id).as_client());
         !self.config.acts_as_one_copy() && clients.any(ClientNode::has_failed_over)
     }
 

@@ -6,6 +6,7 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_process::client::FAILED_OVER;
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Caption, Message, RoundContext, Tone};
 use kvs_process::model::{KVSOperation, KVSResponse};
@@ -240,14 +241,14 @@ impl<'a> RoundNarrator<'a> {
         let sending = sent.ancestry.cause.map(|step| &log.steps[step]);
         if sent.is_retry {
             return match sending {
-                Some(Step {
-                    trigger: Trigger::Timer(_),
-                    obstacle,
-                    ..
-                }) => {
-                    let reason = obstacle.as_ref().map(|why| waits::obstacle(why, &self.narrator));
-                    Caption::new(format!("{client} is still waiting, and tries {server}."))
-                        .because(reason.unwrap_or_else(|| "No reply has arrived in time.".into()))
+                Some(step) if matches!(step.trigger, Trigger::Timer(_)) => {
+                    let headline = if step.marks.iter().any(|(mark, _)| *mark == FAILED_OVER) {
+                        format!("{client} gets no reply, and switches to {server}.")
+                    } else {
+                        format!("{client} is still waiting, and tries {server}.")
+                    };
+                    let reason = step.obstacle.as_ref().map(|why| waits::obstacle(why, &self.narrator));
+                    Caption::new(headline).because(reason.unwrap_or_else(|| "No reply has arrived in time.".into()))
                 }
                 _ => Caption::new(format!("{client} tries {server}.")).because("It is still the same request."),
             };

@@ -44,6 +44,7 @@ pub use self::parse::PROSE_CHARS_MAX;
 use self::parse::StoreSource;
 use self::run::QUESTION_DURATION;
 pub(crate) use self::run::actual_outcome;
+pub(crate) use self::run::convergence::has_converged;
 pub use self::run::{
     ExpectedVerdict, Interpreter, LineError, LineProblem, MetExpectation, Narration, Observations, RunLimits, RunState,
     ScheduleOutcome,

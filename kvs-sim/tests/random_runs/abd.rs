@@ -12,6 +12,7 @@ pub(super) const RUNS: &[Run] = &[
             abd::HAS_NEWER,
             abd::KEEPS_TAG,
             abd::WRITES_BACK,
+            client::FAILED_OVER,
             client::GAVE_UP,
             server::OUTDATED,
             server::RECOVERED,

@@ -15,6 +15,7 @@ pub(super) const RUNS: &[Run] = &[
             server::REPEATED,
             client::RETRIED,
             client::GAVE_UP,
+            client::FAILED_OVER,
         ],
         has_siblings: true,
         ..Run::of("Gossip replication", "replicated")

@@ -76,7 +76,10 @@ fn draw_shards(kind: &str, luck: &mut Luck, set: Set<'_>) {
     }
     if matches!(kind, "sharded-replicated" | "sharded-causal") {
         set("replicas", luck.pick(&["1", "2", "3"]));
-        set("routing", luck.pick(&["sticky", "proxy", "round-robin"]));
+        set(
+            "routing",
+            luck.pick(&["failover", "failover", "sticky", "proxy", "round-robin"]),
+        );
         set("direct-mail", luck.pick(&["on", "off"]));
         set("rumors", luck.pick(&["on", "off"]));
         set("gossip-interval", luck.pick(&["20ms", "200ms"]));
@@ -150,7 +153,7 @@ fn draw_raft(kind: &str, luck: &mut Luck, set: Set<'_>) {
 
 fn draw_abd(luck: &mut Luck, set: Set<'_>) {
     set("replicas", luck.pick(&["3", "3", "3", "4", "5"]));
-    set("routing", luck.pick(&["sticky", "round-robin"]));
+    set("routing", luck.pick(&["failover", "failover", "sticky", "round-robin"]));
     set("quorum-resend", luck.pick(&["50ms", "100ms", "300ms"]));
     set("crash-fate", luck.pick(&["dropped", "kept", "torn", "reordered"]));
     set("sync-latency", luck.pick(&["1ms", "30ms"]));
@@ -243,7 +246,7 @@ fn draw_primary_backup(luck: &mut Luck, set: Set<'_>) {
 fn draw_replicated(luck: &mut Luck, set: Set<'_>) {
     set("replicas", luck.pick(&["2", "3", "4", "5"]));
     set("values", luck.pick(&["mv-register", "mv-register", "lww"]));
-    set("routing", luck.pick(&["sticky", "round-robin"]));
+    set("routing", luck.pick(&["failover", "failover", "sticky", "round-robin"]));
     set("direct-mail", luck.pick(&["on", "off"]));
     set("rumors", luck.pick(&["on", "on", "off"]));
     set("gossip-interval", luck.pick(&["20ms", "200ms"]));

@@ -90,10 +90,10 @@ pub(super) fn timer(timer: &Timer) -> Label<'_> {
     }
 }
 
-/// Configures three replicas, with clients that each stay with one replica.
+/// Configures three replicas, with clients that move on if their replica doesn't reply.
 pub fn server() -> Servers<Gossiper> {
     let convergent = Claim::new(Guarantee::Convergence, &[]);
-    Servers::new(3).with_deletes().claiming(convergent).surviving(Survives::AllBut(1))
+    Servers::new(3).routing(Failover).with_deletes().claiming(convergent).surviving(Survives::AllBut(1))
 }
 
 /// Returns the store `small-gossip`.

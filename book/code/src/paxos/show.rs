@@ -168,12 +168,13 @@ fn value(entry: &Entry) -> String {
     }
 }
 
-/// Configures three servers, with clients that each stay with one server. The store claims to be linearizable unless a
-/// disk is wiped.
+/// Configures three servers, with clients that move on if their server doesn't reply. The store claims to be
+/// linearizable unless a disk is wiped.
 pub fn server() -> Servers<SmallPaxos> {
     let linearizable = Claim::new(Guarantee::Linearizability, &[Fault::Wipe]);
     // Without backoff, two proposers can outbid each other forever, so the store can't promise progress.
     Servers::<SmallPaxos>::new(3)
+        .routing(Failover)
         .surviving_with(|options| options.backoff.then_some(Survives::AnyMinority))
         .claiming(linearizable)
 }

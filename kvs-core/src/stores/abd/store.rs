@@ -27,8 +27,8 @@ const INFO: StoreInfo = StoreInfo {
     summary: "Every read and write asks a majority of the replicas, and makes sure that a majority has the newest \
               value. There is no leader and no log.",
     promise: "Linearizable and durable, even if servers crash or the network fails, as long as no disk is lost. A \
-              majority is enough to reply, without an election. A read or a write may get no reply if its replica \
-              crashes or is cut off.",
+              majority is enough to reply, without an election. A write may get no reply if its replica crashes \
+              or is cut off.",
     letter: 'R',
     opening: include_str!("opening.kvs"),
     ..StoreInfo::named("abd")

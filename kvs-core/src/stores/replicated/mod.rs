@@ -39,7 +39,8 @@ const INFO: StoreInfo = StoreInfo {
     title: "Replicated",
     summary: "Every replica stores a copy and replies immediately. Replicas send each other their changes by gossip.",
     promise: "Eventually consistent: every replica replies, even when it is cut off, and connected replicas end up \
-              with the same data. Until then, reads can be stale, and a crash can lose a write.",
+              with the same data. Until then, reads can be stale, a client that switches replicas can miss its own \
+              write, and a crash can lose a write.",
     letter: 'R',
     is_default: true,
     opening: include_str!("opening.kvs"),
@@ -49,7 +50,10 @@ const INFO: StoreInfo = StoreInfo {
 /// Returns the store with its default options.
 pub fn store() -> Store {
     let gossip = ClusterConfig::new(GossipConfig::default()).with_values(CrdtType::named("mv-register"));
-    Store::new(INFO, ClusterConfig { servers: 3, ..gossip }.routed(RoutingOptions::Failover))
+    Store::new(
+        INFO,
+        ClusterConfig { servers: 3, ..gossip }.routed(RoutingOptions::Failover),
+    )
 }
 
 impl StoreProtocol for GossipConfig {

@@ -42,6 +42,8 @@ pub fn store() -> Store {
         anti_entropy_interval: Span::from_secs(2),
         ..GossipConfig::default()
     };
-    let causal = ClusterConfig::new(gossip).with_values(CrdtType::named("causal")).routed(RoutingOptions::Failover);
+    let causal = ClusterConfig::new(gossip)
+        .with_values(CrdtType::named("causal"))
+        .routed(RoutingOptions::Failover);
     Store::new(INFO, ClusterConfig { clients: 3, ..causal }.sharded(shards))
 }

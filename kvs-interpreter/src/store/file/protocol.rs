@@ -97,6 +97,7 @@ pub(in crate::store) fn compose(
             .collect(),
     };
     let routing = match routing.as_str() {
+        "failover" => RoutingOptions::Failover,
         "leader" => RoutingOptions::Leader,
         "round-robin" => RoutingOptions::RoundRobin,
         _ => RoutingOptions::Sticky,

@@ -22,7 +22,8 @@ use crate::explore::random::{RunRng, reads_several_keys};
 pub(super) struct Demand {
     pub(super) client: NodeId,
     pub(super) request: DemandedRequest,
-    /// The servers that the client tries in turn. One of them must serve the request.
+    /// The servers that the client tries in turn. One of them must serve the request. If the list is empty, the client
+    /// has to find a server by itself.
     pub(super) servers: Vec<NodeId>,
     pub(super) first_reply: FirstReply,
 }
@@ -108,7 +109,12 @@ pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
     let groups: Vec<&[NodeId]> = servers.chunks(group_size).collect();
     let sampled_group = random.pick(&groups, servers);
 
-    let mut demands = Vec::new();
+    // These come first, so that no earlier demand has helped a client to find a server.
+    let mut demands = if config.routing == RoutingOptions::Failover {
+        for_failover(runner)
+    } else {
+        Vec::new()
+    };
     for group in groups {
         for request in read_and_write(&key, config, &mut random) {
             demands.push(Demand::new(client, request, group.to_vec()));
@@ -131,6 +137,24 @@ pub(super) fn for_cluster(servers: &[NodeId], runner: &Runner) -> Vec<Demand> {
                 first_reply: FirstReply::IsLost,
             });
         }
+    }
+    demands
+}
+
+/// Returns the requests that each client must get served without being told which servers are up.
+pub(super) fn for_failover(runner: &Runner) -> Vec<Demand> {
+    let config = runner.config();
+    let mut random = RunRng::new(runner.recording().seed);
+    let keys = recent_keys(runner);
+    let mut demands = Vec::new();
+
+    for (client, key) in config.client_ids().zip(keys.iter().cycle()) {
+        let mut requests = read_and_write(key, config, &mut random);
+        // A read and a write find their server in different ways, and the second request profits from the first.
+        if random.one_in(2) {
+            requests.reverse();
+        }
+        demands.extend(requests.map(|request| Demand::new(client, request, Vec::new())));
     }
     demands
 }

@@ -7,9 +7,10 @@ use alloc::vec::Vec;
 
 use kvs_process::message::PacketLoss;
 use kvs_process::process::NodeId;
+use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{ClusterConfig, Fault, Faults, Survives};
 
-use super::site::HealthySite;
+use super::site::{HealthySite, has_shard_map_changed};
 use crate::explore::random::{LeaderClaim, RunRng, releases, reliable_links, repairs_of, view_of_current_members};
 use crate::{Input, Links, Runner};
 
@@ -21,6 +22,8 @@ pub(super) struct LostServers {
     pub(super) cut_off: Vec<NodeId>,
     /// The one site that remains, if all other sites are lost. Its clients can't reach the lost servers either.
     pub(super) site: Option<HealthySite>,
+    /// Whether the servers only go down once the replicas agree, so that those that remain have all that clients need.
+    pub(super) awaits_convergence: bool,
 }
 
 impl LostServers {
@@ -36,6 +39,10 @@ impl LostServers {
         // disrupts the others.
         if !(may_crash || may_cut) || random.one_in(8) {
             return Self::default();
+        }
+        let fails_over = runner.config().routing == RoutingOptions::Failover;
+        if survives == Survives::AllButOwnSite && fails_over && may_crash && random.one_in(2) {
+            return Self::all_but_one_replica(runner, &mut random);
         }
         if survives == Survives::AllButOwnSite && may_cut {
             let sites = HealthySite::all(runner);
@@ -58,6 +65,24 @@ impl LostServers {
             }
         }
         lost
+    }
+
+    /// Leaves one random replica of each shard. Loses no server if the shard map has changed, because a client may then
+    /// need the servers of an earlier map.
+    pub(super) fn all_but_one_replica(runner: &Runner, random: &mut RunRng) -> Self {
+        if has_shard_map_changed(runner) {
+            return Self::default();
+        }
+        let mut down = Vec::new();
+        for shard in runner.config().initial_shard_map().view().shards.iter() {
+            let survivor = random.choose(&shard.nodes);
+            down.extend(shard.nodes.iter().filter(|server| Some(*server) != survivor));
+        }
+        Self {
+            down,
+            awaits_convergence: true,
+            ..Self::default()
+        }
     }
 
     /// Returns the servers that are down or cut off now, up to the number that the store promises to tolerate.
@@ -91,9 +116,9 @@ impl LostServers {
     /// Treats every server outside of `site` as cut off, so that only `site` remains.
     fn outside(site: &HealthySite) -> Self {
         Self {
-            down: Vec::new(),
             cut_off: site.others.clone(),
             site: Some(site.clone()),
+            ..Self::default()
         }
     }
 

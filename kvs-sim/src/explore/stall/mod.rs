@@ -5,6 +5,8 @@
 //! faults, except that some [`LostServers`] stay down or cut off. Then the protocol's own liveness conditions must
 //! become true, [each kind of request](demands) must succeed, and the [messages that a request causes](caused_messages)
 //! must come to an end. If any of this times out, [`report`] describes the stall.
+//!
+//! Clients that fail over must also find the remaining servers by themselves.
 
 mod caused_messages;
 mod conditions;

@@ -82,14 +82,18 @@ impl StallSummary {
                 let failed: Vec<&Operation> = failed.iter().map(|index| &operations[*index]).collect();
                 let first = failed[0];
                 // The counterexample ends when each server has been asked once.
-                let last_shown = failed[servers.len() - 1];
+                let last_shown = failed[servers.len().saturating_sub(1)];
+                let receivers = if servers.is_empty() {
+                    "servers of its own choice".into()
+                } else {
+                    list_names(servers, names)
+                };
                 Self {
                     headline: format!("{}'s `{}` never succeeds", names.name(first.client()), first.op()),
                     details: format!(
-                        "For {}, the client sends {} such requests to {}. {}.",
+                        "For {}, the client sends {} such requests to {receivers}. {}.",
                         whole_seconds(now.since(first.called)),
                         failed.len(),
-                        list_names(servers, names),
                         describe_outcomes(&failed, *first_reply),
                     ),
                     ends_at: last_shown.ended.as_ref().map_or(now, |ended| ended.at),

@@ -70,7 +70,7 @@ impl HealthySite {
     }
 }
 
-fn has_shard_map_changed(runner: &Runner) -> bool {
+pub(super) fn has_shard_map_changed(runner: &Runner) -> bool {
     runner
         .inputs()
         .iter()

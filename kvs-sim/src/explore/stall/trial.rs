@@ -24,6 +24,7 @@ use crate::check::{Violation, is_stuck, settling_time};
 use crate::explore::endless::EventRate;
 use crate::explore::random::LeaderClaim;
 use crate::explore::run_check::check_for_panic;
+use crate::schedule::has_converged;
 use crate::{Input, Pattern, Runner};
 
 /// The minimum time that a progress check waits before it reports a stall. It waits longer if the store has long
@@ -34,8 +35,8 @@ const FIRST_PAUSE: Span = Span::from_ms(250);
 const LONGEST_PAUSE: Span = Span::from_secs(4);
 /// How long the client waits for a leader before its first request.
 const ELECTION_TIME: Span = Span::from_secs(3);
-/// How often to check whether a leader has been elected, while waiting for one.
-const LEADER_POLL_INTERVAL: Span = Span::from_ms(250);
+/// How often to check whether a leader has been elected, or whether replicas agree.
+const POLL_INTERVAL: Span = Span::from_ms(250);
 /// How long an outgoing message may be delayed while its sender waits for a disk write. The network only counts as
 /// quiet once this much time has passed.
 const SYNC_TIME: Span = Span::from_ms(20);
@@ -86,7 +87,7 @@ pub(super) enum TrialError {
 pub(super) enum Stall {
     /// Every attempt at one kind of request has failed.
     Requests {
-        /// The servers that were asked in turn.
+        /// The servers that were asked in turn. Empty if the client has chosen them.
         servers: Vec<NodeId>,
         /// The indices of the requests in the history.
         failed: Vec<usize>,
@@ -132,14 +133,13 @@ impl Trial {
 
     /// Ends the faults, and returns `Ok` if the store then makes progress.
     pub(super) fn run(&mut self, filter: DemandFilter) -> Result<(), TrialError> {
-        for input in self.lost.inputs(&self.runner) {
-            // The release of a message is refused if an earlier input has already released it, which is harmless.
-            let _refused = self.runner.act(input, &mut ());
+        if self.lost.awaits_convergence {
+            let lost = core::mem::take(&mut self.lost);
+            self.end_faults()?;
+            self.await_convergence()?;
+            self.lost = lost;
         }
-        check_for_panic(&self.runner).map_err(TrialError::Violation)?;
-        if self.is_excused() {
-            return Err(TrialError::Undecided);
-        }
+        self.end_faults()?;
 
         let has_conditions = self.await_conditions()?;
         if self.runner.config().has_clients() {
@@ -154,12 +154,44 @@ impl Trial {
         }
     }
 
+    /// Ends all faults, except that the lost servers go down or are cut off.
+    fn end_faults(&mut self) -> Result<(), TrialError> {
+        for input in self.lost.inputs(&self.runner) {
+            // The release of a message is refused if an earlier input has already released it, which is harmless.
+            let _refused = self.runner.act(input, &mut ());
+        }
+        check_for_panic(&self.runner).map_err(TrialError::Violation)?;
+        if self.is_excused() {
+            return Err(TrialError::Undecided);
+        }
+        Ok(())
+    }
+
+    /// Waits until each replica has all writes of its shard. Whether that must happen is up to another check.
+    fn await_convergence(&mut self) -> Result<(), TrialError> {
+        self.await_idle_clients()?;
+        if self.runner.config().replication().delivers_causally() {
+            // Replicas with equal values may still lack updates that were overwritten, and clients wait for those too.
+            self.wait(settling_time(self.runner.config()))?;
+        }
+
+        let deadline = self.runner.now() + self.patience;
+        while !has_converged(self.runner.world(), self.runner.config()) {
+            if self.runner.now() >= deadline {
+                return Err(TrialError::Undecided);
+            }
+            self.wait(POLL_INTERVAL)?;
+        }
+        Ok(())
+    }
+
     /// Sends each required request that `filter` selects, and checks that it succeeds and that the network then goes
     /// quiet.
     fn make_demands(&mut self, filter: DemandFilter) -> Result<(), TrialError> {
         self.await_idle_clients()?;
         let demands = match &self.lost.site {
             Some(site) => demands::for_site(site, &self.runner).ok_or(TrialError::Undecided)?,
+            None if self.lost.awaits_convergence => demands::for_failover(&self.runner),
             None => self.prepare_demands()?,
         };
 
@@ -233,8 +265,8 @@ impl Trial {
         let may_have_lost_writes = !config.server.journal && self.runner.world().crashes() > 0;
 
         // Lost writes are no excuse when a single site is tested, because a site is only chosen if none of its servers
-        // has crashed.
-        waits_for_dependencies && may_have_lost_writes && self.lost.site.is_none()
+        // has crashed. And servers that crash after the replicas have converged lose nothing that the others lack.
+        waits_for_dependencies && may_have_lost_writes && self.lost.site.is_none() && !self.lost.awaits_convergence
     }
 
     /// Sends `demand.request` to each of `demand.servers` in turn, over and over, until it succeeds or `self.patience`
@@ -243,14 +275,18 @@ impl Trial {
         let deadline = self.runner.now() + self.patience;
         let mut failed = Vec::new();
         let mut pause = FIRST_PAUSE;
+        let mut targets: Vec<Option<NodeId>> = demand.servers.iter().copied().map(Some).collect();
+        if targets.is_empty() {
+            targets.push(None);
+        }
         loop {
-            for server in &demand.servers {
+            for to in &targets {
                 self.request_number += 1;
                 let op = demand
                     .request
                     .operation(self.request_number, &self.runner)
                     .ok_or(TrialError::Undecided)?;
-                let is_served = self.attempt(demand.client, op, *server, demand.first_reply)?;
+                let is_served = self.attempt(demand.client, op, *to, demand.first_reply)?;
                 if is_served {
                     return Ok(());
                 }
@@ -278,10 +314,9 @@ impl Trial {
         &mut self,
         client: NodeId,
         op: KVSOperation,
-        server: NodeId,
+        to: Option<NodeId>,
         first_reply: FirstReply,
     ) -> Result<bool, TrialError> {
-        let to = Some(server);
         if first_reply == FirstReply::IsLost {
             let reply = Pattern {
                 kind: None,
@@ -341,7 +376,7 @@ impl Trial {
             if let Some(leader) = LeaderClaim::latest(&self.healthy, &self.runner) {
                 return Ok(Some(leader.node));
             }
-            self.wait(LEADER_POLL_INTERVAL)?;
+            self.wait(POLL_INTERVAL)?;
         }
         Ok(None)
     }
@@ -400,4 +435,36 @@ fn depends_on_data(refusal: KVStoreError) -> bool {
         refusal,
         StoreFull | KeyNotFound | KeyAlreadyExists | VersionMismatch { .. }
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::Recording;
+    use crate::explore::random::RunRng;
+
+    /// Returns how many of 20 trials stall, in each of which one random replica of each shard remains.
+    fn stalls(store: &str, routing: &str) -> usize {
+        let mut config = kvs_core::catalog::built_in().get(store).config();
+        config.set("routing", routing).expect("an option");
+        let has_stalled = |seed: &u64| {
+            let runner = Runner::new(Recording::new(config.clone(), *seed), &mut ());
+            let lost = LostServers::all_but_one_replica(&runner, &mut RunRng::new(*seed));
+            match Trial::new(runner, lost).run(DemandFilter::All) {
+                Ok(()) => false,
+                Err(TrialError::Stall(_)) => true,
+                Err(_) => panic!("{store} has no verdict with seed {seed}"),
+            }
+        };
+        (1..=20).filter(has_stalled).count()
+    }
+
+    #[test]
+    fn only_clients_that_fail_over_are_served_by_the_last_replica() {
+        for store in ["replicated", "sharded-replicated", "sharded-causal"] {
+            assert_eq!(stalls(store, "failover"), 0, "{store}");
+            // The clients use different replicas, so the last one can't be the replica of all of them.
+            assert_eq!(stalls(store, "sticky"), 20, "{store}");
+        }
+    }
 }

@@ -19,7 +19,7 @@ pub(super) fn are_clients_idle(world: &World) -> bool {
 }
 
 /// Whether the running replicas of each shard have the same data, and no view change or handoff is in progress.
-pub(super) fn has_converged(world: &World, config: &ClusterConfig) -> bool {
+pub(crate) fn has_converged(world: &World, config: &ClusterConfig) -> bool {
     let is_primary_backup = config.replication().waits_for_all();
 
     // Each server is compared with the first server of its shard. A store without shards uses the key `None`.

@@ -5,7 +5,7 @@
 //! captions and questions in [`narration`], and expectations are checked in [`assertions`]. [`time`] advances the run.
 
 mod assertions;
-mod convergence;
+pub(super) mod convergence;
 mod narration;
 mod network;
 mod operation;
