@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use kvs_process::client::ClientOptions;
 use kvs_process::process::{NodeId, Server};
-use kvs_process::routing::RetryPolicy;
+use kvs_process::routing::{RetryPolicy, RoutingOptions};
 use kvs_process::store::invariant::InvariantList;
 use kvs_process::store::{
     Claim, ClusterConfig, Fault, Figure, Guarantee, OptionError, PartNames, Replication, Role, Store, StoreInfo,
@@ -27,8 +27,8 @@ const INFO: StoreInfo = StoreInfo {
     summary: "Every read and write asks a majority of the replicas, and makes sure that a majority has the newest \
               value. There is no leader and no log.",
     promise: "Linearizable and durable, even if servers crash or the network fails, as long as no disk is lost. A \
-              majority is enough to reply, without an election. A read or a write may get no reply if its replica \
-              crashes or is cut off.",
+              majority is enough to reply, without an election. A write may get no reply if its replica crashes \
+              or is cut off.",
     letter: 'R',
     opening: include_str!("opening.kvs"),
     ..StoreInfo::named("abd")
@@ -46,6 +46,7 @@ pub fn store() -> Store {
         INFO,
         ClusterConfig {
             servers: 3,
+            routing: RoutingOptions::Failover,
             client,
             ..ClusterConfig::new(Options::default())
         },
