@@ -132,9 +132,6 @@ fn a_step_that_the_reader_takes_by_hand_counts_and_others_do_not() {
     let mut page = Page::open("replicated");
 
     page.send(ALICE_PUTS);
-    assert_eq!(suggested_instruction(&mut page).as_deref(), Some("crash Berlin"));
-
-    page.apply(Command::input(Input::Crash(page.node("Berlin"))));
     assert_eq!(suggested_instruction(&mut page).as_deref(), Some("let Alice read"));
 
     page.send(ALICE_READS);

@@ -12,7 +12,7 @@ use kvs_web::model::guide::Suggestion;
 use kvs_web::model::route::PageRoute;
 use kvs_web::model::zoo::PRESETS;
 
-use crate::page::{ALICE_READS, BOB_READS, Page, library};
+use crate::page::{ALICE_PUTS, ALICE_READS, BOB_READS, Page, library};
 
 /// Takes the suggested step, which must be this one, and goes to its result.
 #[track_caller]
@@ -75,19 +75,22 @@ fn local_returns_the_latest_write_until_a_crash_loses_it() {
 }
 
 #[test]
-fn replicated_answers_behind_a_wall_and_after_a_crash_but_with_a_stale_value() {
+fn replicated_answers_behind_a_wall_and_after_a_crash_but_has_a_stale_read() {
     let mut page = Page::open("replicated");
     assert_eq!([outcome(&page, "Alice"), outcome(&page, "Bob")], ["ok", "ok"]);
     assert_eq!(holders(&page, "cart = milk"), ["Berlin", "Lima"]);
     assert_eq!(holders(&page, "cart = eggs"), ["Tokyo"]);
 
-    take(&mut page, "crash Berlin");
     take(&mut page, "let Alice read");
     assert_eq!(latest_write(&page), "put cart=eggs");
     assert_eq!(outcome(&page, "Alice"), "milk");
 
     take(&mut page, "heal the wall");
-    assert_eq!(holders(&page, "cart = {eggs, milk}"), ["Tokyo", "Lima"]);
+    assert_eq!(holders(&page, "cart = {eggs, milk}"), ["Berlin", "Tokyo", "Lima"]);
+
+    take(&mut page, "crash Berlin");
+    take(&mut page, "let Alice read");
+    assert_eq!(outcome(&page, "Alice"), "{eggs, milk}");
 }
 
 #[test]
@@ -106,20 +109,26 @@ fn sharded_spreads_the_keys_but_loses_those_of_a_server_that_crashes() {
 }
 
 #[test]
-fn sharded_replicated_spreads_the_keys_and_survives_a_crash_but_has_a_stale_read() {
+fn sharded_replicated_spreads_the_keys_and_has_them_after_a_crash() {
     let mut page = Page::open("sharded-replicated");
     assert_eq!(holders(&page, "pin"), ["BerlinA", "TokyoA", "LimaA"]);
     assert_eq!(holders(&page, "price"), ["BerlinB", "TokyoB", "LimaB"]);
     assert_eq!(holders(&page, "cart"), ["BerlinC", "TokyoC", "LimaC"]);
-    assert_eq!(latest_write(&page), "put cart=milk");
 
     take(&mut page, "crash BerlinC");
     take(&mut page, "let Alice read");
-    assert_eq!(holders(&page, "cart = milk"), ["LimaC"]);
-    assert_eq!(outcome(&page, "Alice"), "milk");
+    assert_eq!(holders(&page, "cart = eggs"), ["TokyoC", "LimaC"]);
+    assert_eq!(outcome(&page, "Alice"), "eggs");
+}
 
-    take(&mut page, "let Bob read");
-    assert_eq!(outcome(&page, "Bob"), "eggs");
+#[test]
+fn sharded_replicated_has_a_stale_read_before_the_gossip_arrives() {
+    let mut page = Page::open("sharded-replicated");
+    page.send(ALICE_PUTS);
+    page.wait(Span::from_ms(120));
+    assert_eq!(latest_write(&page), "put cart=tea");
+
+    assert_eq!(page.press(BOB_READS), "eggs");
 }
 
 #[test]

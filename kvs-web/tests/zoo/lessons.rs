@@ -41,15 +41,28 @@ fn a_read_that_waits_behind_the_write_of_its_own_client_can_be_stale() {
     assert_eq!(page.run.caption().headline, "Alice reads `milk`: a stale read.");
 }
 
+/// Lets Alice put `tea` and `jam` into Sharded + replicated, and then Bob put `rice` behind a wall. His write is the
+/// last, but hers has the higher version.
+fn write_around_a_wall() -> Page {
+    let mut page = Page::open("sharded-replicated");
+    let sides = [&["TokyoC"][..], &["BerlinC", "LimaC"]];
+    let sides = sides.map(|side| side.iter().map(|name| page.node(name)).collect());
+    page.act(Input::Cut(Links::Between(sides.into())));
+    page.press(ALICE_PUTS);
+    page.press(ALICE_PUTS);
+    page.press(BOB_PUTS);
+    page
+}
+
 #[test]
 fn a_read_that_misses_the_loser_of_a_conflict_names_the_conflict() {
-    let mut page = Page::open("sharded-replicated");
+    let mut page = write_around_a_wall();
     page.act(Input::HealAll);
 
     page.press(ALICE_READS);
 
     let caption = page.run.caption();
-    assert_eq!(caption.headline, "Alice reads `milk`: a confirmed write is lost.");
+    assert_eq!(caption.headline, "Alice reads `jam`: a confirmed write is lost.");
     assert!(caption.reason.contains("another write has won"), "{caption:?}");
 }
 
@@ -99,18 +112,16 @@ fn a_crash_of_the_only_copy_names_the_lost_write() {
 
 #[test]
 fn a_crash_of_the_last_copy_loses_a_write_although_a_concurrent_one_remains() {
-    for (store, crashed, lost) in [
-        ("sharded-replicated", &["TokyoC"][..], "Bob's `cart = eggs`"),
-        ("replicated", &["Lima", "Berlin"], "Alice's `cart = milk`"),
+    for (mut page, crashed, lost) in [
+        (write_around_a_wall(), &["TokyoC"][..], "Bob's `cart = rice`"),
+        (Page::open("replicated"), &["Lima", "Berlin"], "Alice's `cart = milk`"),
     ] {
-        let mut page = Page::open(store);
-
         for server in crashed {
             page.act(Input::Crash(page.node(server)));
         }
 
         let caption = page.run.caption();
-        assert_eq!(caption.headline, "A confirmed write is lost.", "{store}");
+        assert_eq!(caption.headline, "A confirmed write is lost.", "{lost}");
         assert!(caption.reason.contains(lost), "{caption:?}");
     }
 }

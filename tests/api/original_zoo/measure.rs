@@ -120,7 +120,9 @@ fn all_read<V: Strings>(cluster: &mut Cluster<V>, key: &str, expected: &str) -> 
 }
 
 fn all_write<V: Strings>(cluster: &mut Cluster<V>, key: &str, value: &str) -> bool {
-    CLIENTS.iter().all(|client| reply(V::put(cluster, client, key, value)).is_some())
+    CLIENTS
+        .iter()
+        .all(|client| reply(V::put(cluster, client, key, value)).is_some())
 }
 
 /// Crashes these servers once all replicas have the data. A key is still served if each client can read it, overwrite

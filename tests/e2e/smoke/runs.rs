@@ -160,5 +160,8 @@ fn put_is_followed_step_by_step() {
     // Playing to the end gives a summary.
     page.click("[data-testid=play]");
     page.wait_for_text("[data-testid=reason]", "4 messages in a row");
-    page.wait_for_text("[data-testid=suggestion]", "Which server has the cart, and what if it fails?");
+    page.wait_for_text(
+        "[data-testid=suggestion]",
+        "Which server has the cart, and what if it fails?",
+    );
 }
