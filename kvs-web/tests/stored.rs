@@ -28,6 +28,33 @@ pub(crate) fn link(folder: &str, name: &str) -> String {
     line.split_once('#').expect(line).1.into()
 }
 
+fn scene_text(fragment: &str) -> String {
+    let code = fragment.strip_prefix("schedule/").unwrap();
+    share::decode_schedule(code, &kvs_core::catalog::built_in()).unwrap()
+}
+
+/// Returns the outcome of the last request in the run of a link, which must not have changed.
+fn last_outcome(fragment: &str) -> String {
+    let mut runs = open(fragment);
+    assert_eq!(runs.take_link_warning(), None);
+    let player = &runs.side(Side::First).player;
+    let last = player.history().latest(player.now()).next().unwrap();
+    last.ended.as_ref().unwrap().outcome.to_string()
+}
+
+#[test]
+fn clients_fail_over_only_in_links_since_version_3() {
+    assert_eq!(last_outcome(&link("link-2-sticky", "run")), Outcome::Unavailable.to_string());
+    assert_eq!(last_outcome(&link("link-3", "run")), "milk");
+}
+
+#[test]
+fn a_scene_link_of_the_current_version_is_written_as_in_its_sample() {
+    let frozen = link(&format!("link-{}", share::VERSION), "scene");
+
+    assert_eq!(share::encode_schedule(&scene_text(&frozen)), frozen);
+}
+
 #[test]
 fn a_released_link_opens_its_run() {
     let mut runs = open(&link("a2dc00731", "run"));
@@ -45,9 +72,10 @@ fn a_released_link_opens_its_run() {
 fn a_released_link_opens_its_scene() {
     let fragment = link("a2dc00731", "scene");
 
-    let text = share::decode_schedule(fragment.strip_prefix("schedule/").unwrap()).unwrap();
+    let text = scene_text(&fragment);
 
-    assert_eq!(text, sample("a2dc00731/question.kvs"));
+    let recorded = sample("a2dc00731/question.kvs").replace("zoo replicated", "zoo replicated routing=sticky");
+    assert_eq!(text, recorded);
     assert!(open(&fragment).side(Side::First).playthrough().is_some());
 }
 
@@ -88,7 +116,7 @@ fn the_encoding_of_runs_changes_only_with_the_version_of_links() {
 
     assert_eq!(
         encoding,
-        (2, 5_029_120_567_982_316_218, 11_999_864_273_210_006_844),
+        (3, 5_029_120_567_982_316_218, 11_999_864_273_210_006_844),
         "{ADVICE}"
     );
 }

@@ -154,12 +154,12 @@ fn work_of_a_later_version_is_named_and_left_alone() {
 fn link_of_a_later_version_stays_in_the_history() {
     let page = browse(WIDE);
     page.visit("raft");
-    let link = format!("{}#raft?v=3&seed=7", site());
+    let link = format!("{}#raft?v=4&seed=7", site());
     page.go(&link);
     page.wait_for_text("[data-testid=notice]", "a later version");
 
     page.click(ALICE_GETS);
-    page.wait_for_fragment("v=2");
+    page.wait_for_fragment("v=3");
     page.back();
 
     page.wait_until(

@@ -11,6 +11,7 @@
 
 mod inputs;
 mod payload;
+mod schedule;
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -23,17 +24,16 @@ use kvs_sim::{Recording, Sim};
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
 pub use self::inputs::{AT_MAX, Oversize, check_size};
-use self::payload::{CHECKSUM_CHARS, checksum};
+use self::payload::checksum;
 pub use self::payload::{Unreadable, decode_data, encode_data};
+pub use self::schedule::{SCHEDULE_PREFIX, decode_schedule, encode_schedule};
 
-/// The version of the format of links to runs. Version 2 has added `fingerprint`.
+/// The version of the format of links. Version 2 has added `fingerprint`.
 pub const VERSION: u32 = 3;
 /// The first version in which clients fail over by default.
 const FAILOVER_VERSION: u32 = 3;
 /// The longest link accepted, in bytes.
 pub const LENGTH_MAX: usize = 750_000;
-/// The longest schedule in a link, in bytes.
-const SCHEDULE_MAX: usize = 1_000_000;
 /// The most names after `hide`.
 const HIDDEN_MAX: usize = 100;
 
@@ -213,7 +213,7 @@ impl LinkParts {
     fn parse(fragment: &str, catalog: &Catalog) -> Result<Self, ShareError> {
         let (store_name, query) = fragment.split_once('?').unwrap_or((fragment, ""));
         // A later version may also have other stores and parameters, so the version is the better explanation.
-        let version = parse_version(query)?;
+        let version = version_of(query)?;
         let Some(store) = catalog.find(store_name) else {
             return Err(ShareError::UnknownStore(
                 store_name.chars().take(QUOTED_STORE_MAX).collect(),
@@ -270,12 +270,14 @@ impl LinkParts {
     }
 }
 
-fn parse_version(query: &str) -> Result<u32, ShareError> {
+fn version_of(query: &str) -> Result<u32, ShareError> {
     // A link written by hand needs no version.
-    let Some(version) = query.split('&').find_map(|part| part.strip_prefix("v=")) else {
-        return Ok(VERSION);
-    };
-    match version.parse() {
+    let version = query.split('&').find_map(|part| part.strip_prefix("v="));
+    version.map_or(Ok(VERSION), parse_version)
+}
+
+fn parse_version(text: &str) -> Result<u32, ShareError> {
+    match text.parse() {
         Ok(version @ 1..=VERSION) => Ok(version),
         Ok(0) | Err(_) => Err(ShareError::BadPart("v")),
         Ok(_) => Err(ShareError::LaterVersion),
@@ -284,31 +286,6 @@ fn parse_version(query: &str) -> Result<u32, ShareError> {
 
 fn unescape(value: &str) -> Result<Cow<'_, str>, ShareError> {
     percent_decode_str(value).decode_utf8().map_err(|_| ShareError::Damaged)
-}
-
-/// The beginning of an address fragment that contains a schedule.
-pub const SCHEDULE_PREFIX: &str = "schedule/";
-
-/// Returns the address fragment for a scene: a checksum, followed by the compressed schedule.
-pub fn encode_schedule(text: &str) -> String {
-    format!("{SCHEDULE_PREFIX}{}{}", checksum(text), payload::pack(text.as_bytes()))
-}
-
-/// Reverses [`encode_schedule`]. `code` is the URL fragment without its `schedule/` prefix. Anything from the first `&`
-/// on is ignored.
-pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
-    let code = code.split('&').next().unwrap_or_default();
-    let (sum, packed) = code.split_at_checked(CHECKSUM_CHARS).ok_or(ShareError::Damaged)?;
-    if packed.len() > LENGTH_MAX {
-        return Err(ShareError::TooLong);
-    }
-
-    let bytes = payload::unpack(packed, SCHEDULE_MAX)?;
-    let text = String::from_utf8(bytes).map_err(|_| ShareError::Damaged)?;
-    if checksum(&text) != sum {
-        return Err(ShareError::Damaged);
-    }
-    Ok(text)
 }
 
 #[cfg(test)]
@@ -410,16 +387,6 @@ mod tests {
             let _decoded = decode(&text, &catalog::built_in());
             let _decoded = decode(&format!("replicated?{tail}"), &catalog::built_in());
         }
-    }
-
-    #[test]
-    fn a_link_contains_the_schedule_of_a_scene() {
-        let text = "zoo local\nsay \"¿Qué pasa?\"";
-        let link = encode_schedule(text);
-        let code = link.strip_prefix("schedule/").expect("a schedule");
-        assert_eq!(decode_schedule(code), Ok(text.into()));
-        assert_eq!(decode_schedule(&code[..code.len() - 1]), Err(ShareError::Damaged));
-        assert_eq!(decode_schedule(""), Err(ShareError::Damaged));
     }
 
     #[test]

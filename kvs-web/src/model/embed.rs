@@ -228,7 +228,7 @@ fn open_link(link: &str, library: &Library) -> Result<Start, EmbedError> {
     let fragment = link.rsplit('#').next().unwrap_or(link);
     match fragment.strip_prefix(share::SCHEDULE_PREFIX) {
         Some(encoded) => {
-            let text = share::decode_schedule(encoded)?;
+            let text = share::decode_schedule(encoded, library.catalog())?;
             author::check_size(&text)?;
             let text = author::link(&text, &author::no_files, library)?;
             open_schedule(&text, &AttributeValues::default(), library)

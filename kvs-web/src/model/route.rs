@@ -75,7 +75,7 @@ impl PageRoute {
         match fragment.split_once('/') {
             _ if compare::is_comparison(fragment) => Ok(compare::parse_link(fragment, library.catalog())?),
             Some(("schedule", encoded)) => {
-                let text = share::decode_schedule(encoded)?;
+                let text = share::decode_schedule(encoded, library.catalog())?;
                 Start::parse([("schedule", text.as_str())], library)
                     .map_err(|error| RouteError::Scene(error.to_string()))
             }
