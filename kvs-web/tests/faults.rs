@@ -151,6 +151,23 @@ fn a_request_to_a_crashed_proxy_names_the_proxy() {
     assert_contains(&narration, "Proxy is down");
 }
 
+#[test]
+fn a_crash_of_a_clients_replica_costs_her_one_write_and_not_the_service() {
+    let mut reader = Reader::open("sharded-replicated");
+
+    let narration = reader.watch("crash BerlinC");
+
+    assert_contains(&narration, "Alice and Bob can read and write `cart`");
+    assert_contains(&narration, "Once a request to BerlinC times out, Alice switches");
+    for expected in ["unknown", "ok"] {
+        reader.act("Alice: put cart=tea");
+        reader.wait();
+        let player = &reader.run.player;
+        let write = player.history().latest(player.now()).next().unwrap();
+        assert_eq!(write.ended.as_ref().unwrap().outcome.to_string(), expected);
+    }
+}
+
 const ONLY_PROXY: &str = "this one proxy, so it is a single point of failure";
 
 #[test]

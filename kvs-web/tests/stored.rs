@@ -44,7 +44,10 @@ fn last_outcome(fragment: &str) -> String {
 
 #[test]
 fn clients_fail_over_only_in_links_since_version_3() {
-    assert_eq!(last_outcome(&link("link-2-sticky", "run")), Outcome::Unavailable.to_string());
+    assert_eq!(
+        last_outcome(&link("link-2-sticky", "run")),
+        Outcome::Unavailable.to_string()
+    );
     assert_eq!(last_outcome(&link("link-3", "run")), "milk");
 }
 
