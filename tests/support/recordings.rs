@@ -17,7 +17,7 @@ use kvs_sim::{Fate, Input, Links, Pattern, Recording, Replay, TraceHash};
 pub(crate) const END: Time = Time::from_us(8_000_000);
 
 /// A store with its options, and a seed.
-const RUNS: [(&str, u64); 14] = [
+const RUNS: [(&str, u64); 17] = [
     ("local journal=on loss=10% crash-fate=torn", 7),
     ("replicated replicas=5 duplication=5% direct-mail=on", 42),
     ("replicated values=lww cooling=coin contacts=blind", u64::MAX),
@@ -32,6 +32,10 @@ const RUNS: [(&str, u64); 14] = [
     ("rabia loss=5% duplication=5%", 20),
     ("versioned loss=5% duplication=5%", 21),
     ("transactions loss=5% duplication=5%", 22),
+    // Links before version 3 replay with these options.
+    ("replicated routing=sticky replicas=5 duplication=5% direct-mail=on", 42),
+    ("sharded-causal routing=sticky duplication=5%", 12),
+    ("abd routing=sticky loss=5% duplication=5%", 15),
 ];
 
 /// A run, named after its store and options.

@@ -37,11 +37,6 @@ impl PendingOperation {
         self.in_flight.first().map(|sent| sent.server)
     }
 
-    /// Returns the state of the health check, if the request needs one.
-    pub(super) fn health_check(&self) -> Option<HealthCheck> {
-        self.in_flight.first()?.health_check
-    }
-
     /// Whether a multi-key read has received a result for each of `keys`.
     pub(super) fn has_results_for(&self, keys: &[Key]) -> bool {
         keys.iter().all(|key| self.partial_results.contains_key(key))

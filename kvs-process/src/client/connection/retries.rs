@@ -5,7 +5,7 @@
 
 use alloc::sync::Arc;
 
-use super::{Connection, HealthCheck, PendingOperation, SentRequest};
+use super::{Connection, PendingOperation, SentRequest};
 use crate::client::{ClientLibrary, ClientNode, ClientTimer};
 use crate::message::Message;
 use crate::model::transaction::TransactionOp;
@@ -88,15 +88,13 @@ impl Connection {
     /// a new session begins.
     #[track_caller]
     pub fn give_up(&mut self, pending: &PendingOperation, may_take_effect: bool, cx: &mut Context<'_, ClientNode>) {
-        let health_check = pending.health_check();
-        if health_check == Some(HealthCheck::Passed) {
-            // A server that is up may hold the write until it has all updates that the client has seen. If a crash has
-            // erased one of them, no server would ever serve this client again.
-            self.seen.updates = VectorClock::default();
-        }
-
-        let was_sent = health_check != Some(HealthCheck::Unanswered);
+        let was_sent = !pending.in_flight.iter().any(SentRequest::is_withheld);
         let outcome = if may_take_effect && was_sent {
+            if !pending.blames_server(&self.router) {
+                // With causal delivery, a server holds a write until it has all updates that the client has seen. If a
+                // crash has erased one of them, no server would ever serve this client again.
+                self.seen.updates = VectorClock::default();
+            }
             self.start_session();
             Outcome::Maybe
         } else {
@@ -184,6 +182,13 @@ impl Connection {
 }
 
 impl PendingOperation {
+    /// Whether the client takes the timeout of this write for a failure of its server, and tries another one next. It
+    /// doesn't if that server has just passed a health check.
+    fn blames_server(&self, router: &ClientRouter) -> bool {
+        let may_be_down = |sent: &SentRequest| sent.health_check.is_none() && router.alternatives_to(sent.server) > 0;
+        !self.is_server_chosen_by_user() && self.in_flight.iter().any(may_be_down)
+    }
+
     /// Whether the request can fail over to a server that it hasn't tried. It does so even if its retries are used up.
     fn has_untried_server(&self, router: &ClientRouter) -> bool {
         let has_untried_server = |sent: &SentRequest| {

@@ -20,6 +20,7 @@ use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::routing::view::ShardView;
 use kvs_process::store::{ClusterConfig, Names};
+use kvs_process::routing::RoutingOptions;
 use kvs_process::time::{Span, Time};
 
 pub use self::assertions::{Observations, RunState};
@@ -293,8 +294,13 @@ impl<'a> Interpreter<'a> {
 
         // A client runs one operation at a time. Allow for all retries of its current operation, of the queued
         // operations, and of the new one.
-        let options = &self.runner.config().client;
-        let time_per_operation = options.retry_after.saturating_mul(u64::from(options.retries) + 1);
+        let config = self.runner.config();
+        let mut attempts = config.client.retries + 1;
+        if config.routing == RoutingOptions::Failover {
+            // A read or a health check tries every replica, and the attempts of a write begin only after its check.
+            attempts += attempts.max(config.group_size());
+        }
+        let time_per_operation = config.client.retry_after.saturating_mul(attempts.into());
         let timeout = time_per_operation.saturating_mul(queued as u64 + 2);
 
         let found = self.step_until(timeout, observer, |interpreter| {
