@@ -158,7 +158,7 @@ fn a_crash_of_a_clients_replica_costs_her_one_write_and_not_the_service() {
     let narration = reader.watch("crash BerlinC");
 
     assert_contains(&narration, "Alice and Bob can read and write `cart`");
-    assert_contains(&narration, "Once a request to BerlinC times out, Alice switches");
+    assert_contains(&narration, "After a timeout, Alice switches to another replica.");
     for expected in ["unknown", "ok"] {
         reader.act("Alice: put cart=tea");
         reader.wait();

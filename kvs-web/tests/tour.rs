@@ -145,7 +145,7 @@ fn linearizable_returns_the_latest_write_with_two_acceptors_and_nothing_with_one
 }
 
 #[test]
-fn the_rounds_of_all_five_stores_play_in_two_minutes() {
+fn the_rounds_of_all_five_stores_play_in_a_minute_and_a_half() {
     const FRAME_MS: u32 = 100;
     let mut total_ms = 0;
     for store in PRESETS {
@@ -165,7 +165,7 @@ fn the_rounds_of_all_five_stores_play_in_two_minutes() {
         }
     }
 
-    assert!(total_ms <= 120_000, "{total_ms} ms");
+    assert!(total_ms <= 90_000, "{total_ms} ms");
 }
 
 #[test]

@@ -6,7 +6,6 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_process::routing::RoutingOptions;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::store::Role;
 use kvs_process::time::Span;
@@ -70,7 +69,6 @@ pub(super) fn conclude(
         quorum: None,
         has_written: false,
         left_behind: None,
-        failover: None,
         trade_off,
     };
 
@@ -190,8 +188,6 @@ struct Trials<'a> {
     quorum: Option<Shortfall>,
     /// A server that has confirmed a write alone, with the replicas that it can't reach.
     left_behind: Option<(NodeId, Vec<(NodeId, Absence)>)>,
-    /// A client that can write again after it has failed over, with the server that it leaves.
-    failover: Option<(NodeId, NodeId)>,
     trade_off: Option<&'static str>,
 }
 
@@ -213,34 +209,19 @@ impl Trials<'_> {
             (workload.request(false, 1)?, workload.request(true, 1)?)
         };
 
-        let mut can_write = self.succeeds(client, None, &write)?;
-        let can_read = self.succeeds(client, None, &read)?;
-
-        // A write stays at a server that doesn't reply, but a client that has failed over sends its writes elsewhere.
-        if can_read && !can_write && self.recording.config.routing == RoutingOptions::Failover {
-            let first_obstacle = self.obstacles.pop();
-            can_write = self.succeeds(client, Some(&read), &write)?;
-            if can_write && let Some(Obstacle::Unreachable { from, to, .. }) = first_obstacle {
-                let server = if to == client { from } else { to };
-                self.failover.get_or_insert((client, server));
-            }
-        }
-        Some(Access { can_read, can_write })
+        Some(Access {
+            can_write: self.succeeds(client, write)?,
+            can_read: self.succeeds(client, read)?,
+        })
     }
 
-    /// Whether `op` gets a reply, if the client sends it now, or else after an `earlier` request has ended.
-    fn succeeds(&mut self, client: NodeId, earlier: Option<&KVSOperation>, op: &KVSOperation) -> Option<bool> {
+    fn succeeds(&mut self, client: NodeId, op: KVSOperation) -> Option<bool> {
         let is_write = op.is_write();
-        let mut replay = self.replay.clone();
-        let calls = earlier.into_iter().chain([op]);
-        let calls = calls.map(|op| (replay.moment(), Input::call(client, op.clone(), None)));
+        let call = Input::call(client, op, None);
         let mut recording = self.recording.clone();
-        recording.swap_tail(replay.inputs_done(), calls.collect());
-        if earlier.is_some() {
-            replay.step(&recording, &mut ());
-        }
+        recording.swap_tail(self.replay.inputs_done(), vec![(self.replay.moment(), call)]);
 
-        let graph = path::record(replay, &recording, Span::ZERO, &mut self.work)?;
+        let graph = path::record(self.replay.clone(), &recording, Span::ZERO, &mut self.work)?;
         if graph.end.as_ref().is_some_and(|end| end.outcome.is_success()) {
             if is_write {
                 self.note_success(&graph);
@@ -335,14 +316,6 @@ impl Trials<'_> {
             let mut sentences = vec![waits::enough(quorum, narrator)];
             sentences.extend(self.unneeded(&quorum.wait.among, narrator));
             return (sentences.join(" "), quorum.wait.reason);
-        }
-        if let Some((client, server)) = self.failover {
-            let [client, server] = [client, server].map(|node| narrator.name(node));
-            let text = format!(
-                "Once a request to {server} times out, {client} switches to another replica. If that request is a \
-                 write, its outcome is unknown."
-            );
-            return (text, trade_off);
         }
         let Some((server, absent)) = &self.left_behind else {
             return (self.unneeded(&[], narrator).unwrap_or_default(), "");

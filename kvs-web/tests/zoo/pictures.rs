@@ -5,7 +5,7 @@ use kvs_draw::figure::{self, FigureOptions};
 use kvs_draw::stage::{Gestures, Intent, Point, Stage, StagePart, to_bare_svg};
 use kvs_player::Command;
 use kvs_process::time::{Span, Time};
-use kvs_sim::Input;
+use kvs_sim::{Input, Links};
 
 use crate::page::{ALICE_PUTS, Page};
 use crate::picture::drag;
@@ -53,8 +53,10 @@ fn first_partition(page: &Page) -> &Input {
 #[test]
 fn the_servers_of_a_site_are_drawn_so_that_one_straight_stroke_cuts_them_off() {
     for parts in [&[][..], &["4 shards", "Raft"], &["MultiPaxos"], &["Chain"], &["5"]] {
-        // This store opens with a partition that cuts off one site.
         let mut page = Page::open("sharded-replicated");
+        let site = ["TokyoA", "TokyoB", "TokyoC", "Bob"].map(|name| page.node(name));
+        let others = page.run.player.world().node_ids().filter(|node| !site.contains(node));
+        page.act(Input::Cut(Links::Between(vec![others.collect(), site.into()])));
         for part in parts {
             page.choose(part);
         }

@@ -58,13 +58,13 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
             if props.shows_summary {
                 <p class="hint">{ props.player.read(|player| player.config().promise()) }</p>
             }
+            if let Some(warning) = props.player.read(|player| proxy_warning(player.config())) {
+                <p class="hint">{ warning }</p>
+            }
             <ul class="verdicts">
                 { for claimed.iter().map(row) }
                 { props.player.read(|player| availability(player.config())).map(availability_row) }
             </ul>
-            if let Some(warning) = props.player.read(|player| proxy_warning(player.config())) {
-                <p class="hint" data-testid="proxy-warning">{ warning }</p>
-            }
             if let Some(note) = note { <p class="hint" data-testid="checked">{ note }</p> }
             { props.children.clone() }
             if !others.is_empty() {
