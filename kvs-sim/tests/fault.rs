@@ -127,6 +127,10 @@ fn later_write_succeeds_exactly_if_the_story_concludes_that_its_client_can_write
         let mut run = Runner::until(recording, story.steps.last().unwrap().at + Span::from_secs(5));
         let put = KVSOperation::Put(Key::abridged("y"), Value::abridged("2"));
 
+        if story.conclusion.cause.contains("After a timeout, C1 switches") {
+            let first = run.call(client, put.clone(), Span::from_secs(30), &mut ()).unwrap();
+            assert!(!first.is_success(), "{story:#?}");
+        }
         let outcome = run.call(client, put, Span::from_secs(30), &mut ()).unwrap();
 
         assert_eq!(outcome.is_success(), concludes_that_c1_can_write(&story), "{story:#?}");

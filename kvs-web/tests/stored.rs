@@ -8,7 +8,8 @@ use kvs_lesson::workbench::{Answer, AnswerLink};
 use kvs_lesson::workshop::WorkshopFile;
 use kvs_process::model::Outcome;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
-use kvs_sim::Input;
+use kvs_process::time::Span;
+use kvs_sim::{Input, Runner};
 use kvs_sim::moves::Move;
 use kvs_web::model::compare::Side;
 use kvs_web::model::scene_draft::SceneEdits;
@@ -37,8 +38,10 @@ fn scene_text(fragment: &str) -> String {
 fn last_outcome(fragment: &str) -> String {
     let mut runs = open(fragment);
     assert_eq!(runs.take_link_warning(), None);
-    let player = &runs.side(Side::First).player;
-    let last = player.history().latest(player.now()).next().unwrap();
+    let (recording, at) = share::decode(fragment, &kvs_core::catalog::built_in()).unwrap();
+    let mut runner = Runner::new(recording, &mut ());
+    runner.advance_to(at + Span::from_secs(5), &mut ());
+    let last = runner.history().operations().last().unwrap();
     last.ended.as_ref().unwrap().outcome.to_string()
 }
 

@@ -1,7 +1,12 @@
 //! When any one process of a replicated store is killed, the client finds the others, and they have its data.
 
+use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
+
+use kvs_cli::client::{HistoryHook, connect};
+use kvs_core::catalog;
+use kvs_process::model::{KVSOperation, Key, Value};
 
 use super::{Cluster, Reply, success};
 use crate::program::SUCCESS;
@@ -92,4 +97,22 @@ fn sharded_raft_survives_the_death_of_any_process() -> Result<()> {
 #[test]
 fn gossip_survives_the_death_of_any_process() -> Result<()> {
     assert_serves_without_each_process("gossip")
+}
+
+#[test]
+fn a_connected_client_loses_at_most_one_write_to_two_dead_replicas() -> Result<()> {
+    let mut cluster = Cluster::start("replicated retries=1");
+    let no_hook: HistoryHook = Arc::new(|_, _| {});
+    // Each client starts at a random replica.
+    let clients = connect(&cluster.processes.addresses(), None, 6, &no_hook, &catalog::built_in())?;
+    let put = KVSOperation::Put(Key::abridged("x"), Value::abridged("1"));
+
+    cluster.processes.kill(0);
+    cluster.processes.kill(1);
+
+    for client in clients {
+        let outcomes = [client.call(put.clone()), client.call(put.clone())];
+        assert!(outcomes[1].is_success(), "{outcomes:?}");
+    }
+    Ok(())
 }

@@ -14,8 +14,8 @@ mod server;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use kvs_process::client::{GAVE_UP, REDIRECTED, REROUTED, RETRIED};
-use kvs_process::message::{Color, Message, NoticeReport, Timer};
+use kvs_process::client::{FAILED_OVER, GAVE_UP, REDIRECTED, REROUTED, RETRIED};
+use kvs_process::message::{Color, Message, NoticeReport, Timer, health_check};
 use kvs_process::model::{Outcome, Request, RequestId};
 use kvs_process::process::{Mark, NodeId, SourceLine};
 use kvs_process::status::{Term, Wait};
@@ -188,6 +188,11 @@ impl Step {
         decisions
     }
 
+    /// Whether a client leaves a replica that doesn't reply.
+    pub(crate) fn fails_over(&self) -> bool {
+        self.marks.iter().any(|(mark, _)| *mark == FAILED_OVER)
+    }
+
     /// Whether the step is a fault, a recovery, or another input that isn't a request.
     pub(crate) fn is_intervention(&self) -> bool {
         matches!(self.trigger, Trigger::Boot | Trigger::Crash { .. } | Trigger::Input(..))
@@ -240,6 +245,14 @@ impl Transmission {
     /// messages, so we recognize them by their color.
     pub(crate) fn carries_request(&self) -> bool {
         self.message.label().look().color == Color::Request
+    }
+
+    /// If the message is a request, or the health check that precedes one, returns that request's ID.
+    pub(crate) fn attempted_request(&self) -> Option<RequestId> {
+        match &self.message {
+            Message::HealthCheck(health_check::Message::HealthCheck(id)) => Some(*id),
+            message => message.as_request().map(|request| request.id),
+        }
     }
 }
 

@@ -67,7 +67,7 @@ enum Weight {
 impl Obstacle {
     /// Finds the obstacle of `attempt`, a request that a client has sent.
     pub(super) fn find(attempt: &Transmission, log: &EventLog, servers: &[ServerState], world: &World) -> Option<Self> {
-        let request = attempt.message.as_request()?.id;
+        let request = attempt.attempted_request()?;
         let mut obstacles = Vec::new();
 
         // No request ever reaches a view service. But while no server leads, every request depends on it.
@@ -86,7 +86,7 @@ impl Obstacle {
         for sent in messages_since(attempt, log) {
             if sent.handled_in().is_some() {
                 involved.push(sent.to);
-            } else if (sent.carries_request() || sent.message.replied_to().is_some())
+            } else if (sent.carries_request() || sent.id == attempt.id || sent.message.replied_to().is_some())
                 && let Some((_, why)) = Absence::among(&[sent.to], sent.from, world).pop()
                 && (why != Absence::Held || sent.outcome == MessageOutcome::Outstanding)
             {

@@ -139,10 +139,10 @@ impl<'a> Recorder<'a> {
     pub(crate) fn obstacle(&self, client: NodeId, before: usize) -> Option<Obstacle> {
         let attempt = self.log.messages.iter().rfind(|sent| {
             let is_earlier = sent.ancestry.cause.is_some_and(|cause| cause < before);
-            sent.from == client && is_earlier && sent.message.as_request().is_some()
+            sent.from == client && is_earlier && sent.attempted_request().is_some()
         })?;
         // Under open-loop traffic, a client has many requests at once, so the latest need not be the one that waits.
-        if attempt.message.as_request()?.id.client.session >= ClientId::FIRST_OPEN_SESSION {
+        if attempt.attempted_request()?.client.session >= ClientId::FIRST_OPEN_SESSION {
             return None;
         }
         Obstacle::find(attempt, &self.log, &self.servers, self.world())

@@ -6,11 +6,12 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
+use kvs_process::routing::RoutingOptions;
 use kvs_process::routing::map::ShardMap;
 use kvs_process::store::Role;
 use kvs_process::time::Span;
 
-use crate::events::{Absence, Obstacle, Shortfall, waits_of};
+use crate::events::{Absence, Obstacle, Shortfall, WORK_MAX, waits_of};
 use crate::narrator::{Narrator, waits};
 use crate::path::{self, CausalGraph};
 use crate::words::list;
@@ -66,6 +67,7 @@ pub(super) fn conclude(
         recording,
         work,
         obstacles: Vec::new(),
+        bypassed: None,
         quorum: None,
         has_written: false,
         left_behind: None,
@@ -182,6 +184,8 @@ struct Trials<'a> {
     work: WorkMeter,
     /// What has stopped the requests that got no reply.
     obstacles: Vec<Obstacle>,
+    /// A client that has had to fail over, and the obstacle at its own replica.
+    bypassed: Option<(NodeId, Obstacle)>,
     /// Whether any write has succeeded.
     has_written: bool,
     /// The wait of a successful write that did without some servers.
@@ -209,19 +213,48 @@ impl Trials<'_> {
             (workload.request(false, 1)?, workload.request(true, 1)?)
         };
 
+        let can_write = self.succeeds(client, write.clone())? || self.succeeds_after_failover(client, write)?;
         Some(Access {
-            can_write: self.succeeds(client, write)?,
+            can_write,
             can_read: self.succeeds(client, read)?,
         })
     }
 
     fn succeeds(&mut self, client: NodeId, op: KVSOperation) -> Option<bool> {
+        self.succeeds_from(self.replay.clone(), self.recording.clone(), client, op)
+    }
+
+    /// Tries a write again that has just failed, once its client has failed over. If that works, the obstacle of the
+    /// first write stops no client for good.
+    fn succeeds_after_failover(&mut self, client: NodeId, write: KVSOperation) -> Option<bool> {
+        if self.recording.config.routing != RoutingOptions::Failover {
+            return Some(false);
+        }
+        let mut replay = self.replay.clone();
+        let mut recording = self.recording.clone();
+        let call = Input::call(client, write.clone(), None);
+        replay.act(&mut recording, call, &mut ()).ok()?;
+        while !replay.sim().world().node(client).as_client()?.is_idle() {
+            self.work.add_step(None, replay.sim().world());
+            if self.work.spent() > WORK_MAX || !replay.step(&recording, &mut ()) {
+                return None;
+            }
+        }
+
+        let first_obstacle = self.obstacles.pop()?;
+        let succeeds = self.succeeds_from(replay, recording, client, write)?;
+        if succeeds {
+            self.bypassed.get_or_insert((client, first_obstacle));
+        }
+        Some(succeeds)
+    }
+
+    fn succeeds_from(&mut self, replay: Replay, mut recording: Recording, client: NodeId, op: KVSOperation) -> Option<bool> {
         let is_write = op.is_write();
         let call = Input::call(client, op, None);
-        let mut recording = self.recording.clone();
-        recording.swap_tail(self.replay.inputs_done(), vec![(self.replay.moment(), call)]);
+        recording.swap_tail(replay.inputs_done(), vec![(replay.moment(), call)]);
 
-        let graph = path::record(self.replay.clone(), &recording, Span::ZERO, &mut self.work)?;
+        let graph = path::record(replay, &recording, Span::ZERO, &mut self.work)?;
         if graph.end.as_ref().is_some_and(|end| end.outcome.is_success()) {
             if is_write {
                 self.note_success(&graph);
@@ -307,6 +340,18 @@ impl Trials<'_> {
                 self.prefer_real_goal(shortfall);
             }
             return self.explain_obstacle(&obstacle, narrator);
+        }
+        if let Some((client, obstacle)) = &self.bypassed {
+            let mut obstacle = obstacle.clone();
+            if let Obstacle::Unreachable { is_sticky, .. } = &mut obstacle {
+                *is_sticky = false;
+            }
+            let text = format!(
+                "{} After a timeout, {} switches to another replica. A write that times out has an unknown outcome.",
+                waits::obstacle(&obstacle, narrator),
+                narrator.name(*client)
+            );
+            return (text, "Any replica can serve a request, but a write that goes to two could take effect twice.");
         }
         if let Some(quorum) = &self.quorum {
             let mut sentences = vec![waits::enough(quorum, narrator)];

@@ -6,7 +6,6 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::client::FAILED_OVER;
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Caption, Message, RoundContext, Tone};
 use kvs_process::model::{KVSOperation, KVSResponse};
@@ -242,7 +241,7 @@ impl<'a> RoundNarrator<'a> {
         if sent.is_retry {
             return match sending {
                 Some(step) if matches!(step.trigger, Trigger::Timer(_)) => {
-                    let headline = if step.marks.iter().any(|(mark, _)| *mark == FAILED_OVER) {
+                    let headline = if step.fails_over() {
                         format!("{client} gets no reply, and switches to {server}.")
                     } else {
                         format!("{client} is still waiting, and tries {server}.")

@@ -51,8 +51,9 @@ pub(super) fn first_wrong_reply(history: &History) -> Option<usize> {
         let operation = &history.operations()[index];
         // Reads of several keys are tested elsewhere.
         let Some(key) = operation.op().key() else { continue };
-        let write = as_write(operation, &mut values);
         let outcome = operation.ended.as_ref().map(|ended| &ended.outcome);
+        // A write that ends as unavailable was never sent.
+        let write = as_write(operation, &mut values).filter(|_| outcome != Some(&Outcome::Unavailable));
 
         if let HistoryEvent::Called(_) = event {
             let op = write.unwrap_or_else(StoreOp::nothing);

@@ -39,9 +39,20 @@ fn has_crash(page: &Page) -> bool {
 
 #[test]
 fn gossip_lacks_all_three_guarantees() {
-    let page = Page::open("replicated");
+    let page = Page::open("replicated?routing=sticky");
 
     assert_eq!(lacking(page.run.player.config()), GUARANTEES);
+}
+
+#[test]
+fn clients_that_fail_over_lack_the_session_guarantees_unless_they_carry_their_context() {
+    for (store, is_lacking) in [("replicated", true), ("sharded-replicated", false)] {
+        let lacking = lacking(Page::open(store).run.player.config());
+
+        for guarantee in [Guarantee::ReadYourWrites, Guarantee::MonotonicReads] {
+            assert_eq!(lacking.contains(&guarantee), is_lacking, "{store}: {guarantee:?}");
+        }
+    }
 }
 
 #[test]

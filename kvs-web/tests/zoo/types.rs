@@ -110,9 +110,9 @@ fn the_menus_show_the_parts_of_each_preset() {
     });
     let expected = [
         "KeyValue, no shards, Local, Sticky, 1",
-        "Siblings, no shards, Gossip, Sticky, 3",
+        "Siblings, no shards, Gossip, Failover, 3",
         "KeyValue, 3 shards, Local, Proxy, 1",
-        "Causal, 3 shards, Gossip, Sticky, 3",
+        "Causal, 3 shards, Gossip, Failover, 3",
         "KeyValue, no shards, MultiPaxos, Sticky, 3",
     ];
 

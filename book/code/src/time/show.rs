@@ -146,12 +146,11 @@ impl fmt::Debug for Leaderless {
     }
 }
 
-/// Configures three replicas, with clients that move on if their replica doesn't reply. The session guarantees end if a
-/// client switches replicas or a disk is wiped.
+/// Configures three replicas, with clients that each stay with one replica. The session guarantees end if a client
+/// switches replicas or a disk is wiped.
 pub fn server() -> Servers<Leaderless> {
     let while_they_stay = |guarantee| Claim::new(guarantee, &[Fault::Roaming, Fault::Wipe]);
     Servers::new(3)
-        .routing(Failover)
         .invariant("causal order", check)
         .surviving(Survives::AllBut(1))
         .claiming(while_they_stay(Guarantee::ReadYourWrites))

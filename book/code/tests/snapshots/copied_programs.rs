@@ -41,11 +41,11 @@ fn main() -> Result<(), Error> {
 mod program_2 {
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
-use kvs_zoo::routing::Sticky;
+use kvs_zoo::routing::Failover;
 use kvs_zoo::lattice::SetUnion;
 
-pub fn store() -> KVSServer<SetUnion<Value>, Gossip, Sticky> {
-    KVSServer::new(Gossip::default(), Sticky)
+pub fn store() -> KVSServer<SetUnion<Value>, Gossip, Failover> {
+    KVSServer::new(Gossip::default(), Failover)
 }
 
 fn main() -> Result<(), Error> {
@@ -58,11 +58,11 @@ fn main() -> Result<(), Error> {
 mod program_3 {
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
-use kvs_zoo::routing::Sticky;
+use kvs_zoo::routing::Failover;
 use kvs_zoo::lattice::UpDownCounter;
 
-pub fn store() -> KVSServer<UpDownCounter, Gossip, Sticky> {
-    KVSServer::new(Gossip::default(), Sticky)
+pub fn store() -> KVSServer<UpDownCounter, Gossip, Failover> {
+    KVSServer::new(Gossip::default(), Failover)
 }
 
 fn main() -> Result<(), Error> {
@@ -75,11 +75,11 @@ fn main() -> Result<(), Error> {
 mod program_4 {
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
-use kvs_zoo::routing::Sticky;
+use kvs_zoo::routing::Failover;
 use kvs_zoo::values::Siblings;
 
-pub fn store() -> KVSServer<Siblings, Gossip, Sticky> {
-    KVSServer::new(Gossip::default(), Sticky)
+pub fn store() -> KVSServer<Siblings, Gossip, Failover> {
+    KVSServer::new(Gossip::default(), Failover)
         .option("values", "dom-pair")
 }
 
@@ -112,11 +112,11 @@ fn main() -> Result<(), Error> {
 mod program_6 {
 use kvs_zoo::backend::{Gossip, Sharded};
 use kvs_zoo::prelude::*;
-use kvs_zoo::routing::Sticky;
+use kvs_zoo::routing::Failover;
 use kvs_zoo::values::LastWriteWins;
 
-pub fn store() -> KVSServer<LastWriteWins, Sharded<Gossip>, Sticky> {
-    KVSServer::new(Sharded::new(2, Gossip::default()), Sticky)
+pub fn store() -> KVSServer<LastWriteWins, Sharded<Gossip>, Failover> {
+    KVSServer::new(Sharded::new(2, Gossip::default()), Failover)
         .option("spares", "0")
 }
 
@@ -257,11 +257,11 @@ fn main() -> Result<(), Error> {
 mod program_14 {
 use kvs_zoo::backend::Abd;
 use kvs_zoo::prelude::*;
-use kvs_zoo::routing::Sticky;
+use kvs_zoo::routing::Failover;
 use kvs_zoo::values::KeyValue;
 
-pub fn store() -> KVSServer<KeyValue, Abd, Sticky> {
-    KVSServer::new(Abd, Sticky)
+pub fn store() -> KVSServer<KeyValue, Abd, Failover> {
+    KVSServer::new(Abd, Failover)
 }
 
 fn main() -> Result<(), Error> {

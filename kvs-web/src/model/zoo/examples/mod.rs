@@ -20,11 +20,12 @@ use crate::model::guide::OPENING_WORK;
 use crate::model::work::CheckResults;
 
 /// Pairs of a guarantee and a schedule that violates it. They are tried in this order.
-const EXAMPLES: [(Guarantee, &str); 7] = [
+const EXAMPLES: [(Guarantee, &str); 8] = [
     (Guarantee::Linearizability, include_str!("stale_read.kvs")),
     (Guarantee::CausalConsistency, include_str!("effect_in_other_shard.kvs")),
     (Guarantee::CausalConsistency, include_str!("effect_before_cause.kvs")),
     (Guarantee::ReadYourWrites, include_str!("own_write_missed.kvs")),
+    (Guarantee::MonotonicReads, include_str!("read_goes_back.kvs")),
     (Guarantee::Durability, include_str!("lost_before_copied.kvs")),
     (Guarantee::Durability, include_str!("lost_on_one_server.kvs")),
     (Guarantee::Durability, include_str!("lost_in_shard.kvs")),
