@@ -9,8 +9,8 @@ use kvs_lesson::workshop::WorkshopFile;
 use kvs_process::model::Outcome;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::time::Span;
-use kvs_sim::{Input, Runner};
 use kvs_sim::moves::Move;
+use kvs_sim::{Input, Runner};
 use kvs_web::model::compare::Side;
 use kvs_web::model::scene_draft::SceneEdits;
 use serde::de::DeserializeOwned;
@@ -47,7 +47,10 @@ fn last_outcome(fragment: &str) -> String {
 
 #[test]
 fn clients_fail_over_only_in_links_since_version_3() {
-    assert_eq!(last_outcome(&link("link-2-sticky", "run")), Outcome::Unavailable.to_string());
+    assert_eq!(
+        last_outcome(&link("link-2-sticky", "run")),
+        Outcome::Unavailable.to_string()
+    );
     assert_eq!(last_outcome(&link("link-3", "run")), "milk");
 }
 

@@ -249,7 +249,13 @@ impl Trials<'_> {
         Some(succeeds)
     }
 
-    fn succeeds_from(&mut self, replay: Replay, mut recording: Recording, client: NodeId, op: KVSOperation) -> Option<bool> {
+    fn succeeds_from(
+        &mut self,
+        replay: Replay,
+        mut recording: Recording,
+        client: NodeId,
+        op: KVSOperation,
+    ) -> Option<bool> {
         let is_write = op.is_write();
         let call = Input::call(client, op, None);
         recording.swap_tail(replay.inputs_done(), vec![(replay.moment(), call)]);
@@ -351,7 +357,10 @@ impl Trials<'_> {
                 waits::obstacle(&obstacle, narrator),
                 narrator.name(*client)
             );
-            return (text, "Any replica can serve a request, but a write that goes to two could take effect twice.");
+            return (
+                text,
+                "Any replica can serve a request, but a write that goes to two could take effect twice.",
+            );
         }
         if let Some(quorum) = &self.quorum {
             let mut sentences = vec![waits::enough(quorum, narrator)];

@@ -122,9 +122,17 @@ pub(super) fn obstacle(graph: &CausalGraph<'_>, narrator: &Narrator<'_>) -> Opti
         return Some(text);
     };
 
-    if is_sticky && graph.log.steps.iter().any(|step| step.node == graph.client && step.fails_over()) {
+    if is_sticky
+        && graph
+            .log
+            .steps
+            .iter()
+            .any(|step| step.node == graph.client && step.fails_over())
+    {
         let client = narrator.name(graph.client);
-        text += &format!(" Sent elsewhere, the write could take effect twice. {client} switches replicas for the next request.");
+        text += &format!(
+            " Sent elsewhere, the write could take effect twice. {client} switches replicas for the next request."
+        );
     }
 
     // Without the following sentences, it would seem that the client has only picked the wrong server.

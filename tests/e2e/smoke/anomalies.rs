@@ -15,7 +15,7 @@ const OBSERVE_HEIGHT: &str = "
 
 #[test]
 fn stale_read_can_be_investigated() {
-    let page = open_empty_store(WIDE, "replicated?seed=1");
+    let page = open_empty_store(WIDE, "replicated?seed=1&routing=sticky");
     page.script(OBSERVE_HEIGHT);
     page.toggle_link("Berlin-Tokyo");
     read_stale(&page);

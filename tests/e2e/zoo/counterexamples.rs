@@ -22,7 +22,7 @@ fn counterexample_is_searched_for_if_no_prepared_one_fits() {
     page.visit("replicated?routing=round-robin");
 
     page.click("[data-testid=open-guarantees]");
-    page.click("[data-lacking=read-your-writes] button");
+    page.click("[data-lacking=monotonic-reads] button");
 
-    page.wait_for_text("[data-testid=caption]", "“Read your writes” doesn't hold.");
+    page.wait_for_text("[data-testid=caption]", "“Monotonic reads” doesn't hold.");
 }

@@ -18,9 +18,9 @@ use alloc::vec::Vec;
 use kvs_process::client::ClientNode;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
+use kvs_process::routing::RoutingOptions;
 use kvs_process::routing::view::ShardView;
 use kvs_process::store::{ClusterConfig, Names};
-use kvs_process::routing::RoutingOptions;
 use kvs_process::time::{Span, Time};
 
 pub use self::assertions::{Observations, RunState};
