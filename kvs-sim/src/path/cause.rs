@@ -129,10 +129,7 @@ pub(super) fn obstacle(graph: &CausalGraph<'_>, narrator: &Narrator<'_>) -> Opti
             .iter()
             .any(|step| step.node == graph.client && step.fails_over())
     {
-        let client = narrator.name(graph.client);
-        text += &format!(
-            " Sent elsewhere, the write could take effect twice. {client} switches replicas for the next request."
-        );
+        text += " Sent elsewhere, the write could take effect twice, so only the next request moves on.";
     }
 
     // Without the following sentences, it would seem that the client has only picked the wrong server.
