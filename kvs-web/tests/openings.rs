@@ -109,7 +109,7 @@ fn take_suggested_steps(store: &str) -> Vec<String> {
 }
 
 #[test]
-fn the_suggested_steps_show_the_weakness_of_each_store() {
+fn the_suggested_steps_show_the_gain_and_the_price_of_each_store() {
     let stores = PRESETS.into_iter().chain(["primary-backup", "abd"]);
 
     let tour: Vec<String> = stores

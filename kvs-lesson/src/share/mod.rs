@@ -1,6 +1,6 @@
 //! Encodes runs, schedules and a reader's work as text that fits into the fragment of a URL.
 //!
-//! A link to a run looks like `replicated?v=2&seed=42&replicas=5&at=1.25s&run=…&sum=…`. The store, its options, the
+//! A link to a run looks like `replicated?v=3&seed=42&replicas=5&at=1.25s&run=…&sum=…`. The store, its options, the
 //! seed and the time are readable, so a simple link can be written by hand. The other parts are:
 //!
 //! - `run`: the inputs, serialized with postcard, deflated if that is shorter, and encoded in base64url.
@@ -11,6 +11,7 @@
 
 mod inputs;
 mod payload;
+mod schedule;
 
 use std::borrow::Cow;
 use std::fmt::Write;
@@ -23,15 +24,16 @@ use kvs_sim::{Recording, Sim};
 use percent_encoding::{AsciiSet, CONTROLS, percent_decode_str, utf8_percent_encode};
 
 pub use self::inputs::{AT_MAX, Oversize, check_size};
-use self::payload::{CHECKSUM_CHARS, checksum};
+use self::payload::checksum;
 pub use self::payload::{Unreadable, decode_data, encode_data};
+pub use self::schedule::{SCHEDULE_PREFIX, decode_schedule, encode_schedule};
 
-/// The version of the format of links to runs. Version 1 is the same, without `fingerprint`.
-pub const VERSION: u32 = 2;
+/// The version of the format of links. Version 2 has added `fingerprint`.
+pub const VERSION: u32 = 3;
+/// The first version in which clients fail over by default.
+const FAILOVER_VERSION: u32 = 3;
 /// The longest link accepted, in bytes.
 pub const LENGTH_MAX: usize = 750_000;
-/// The longest schedule in a link, in bytes.
-const SCHEDULE_MAX: usize = 1_000_000;
 /// The most names after `hide`.
 const HIDDEN_MAX: usize = 100;
 
@@ -211,14 +213,20 @@ impl LinkParts {
     fn parse(fragment: &str, catalog: &Catalog) -> Result<Self, ShareError> {
         let (store_name, query) = fragment.split_once('?').unwrap_or((fragment, ""));
         // A later version may also have other stores and parameters, so the version is the better explanation.
-        check_version(query)?;
+        let version = version_of(query)?;
         let Some(store) = catalog.find(store_name) else {
             return Err(ShareError::UnknownStore(
                 store_name.chars().take(QUOTED_STORE_MAX).collect(),
             ));
         };
+        // A link names only the options that differed from the defaults of its time.
+        let defaults = if version < FAILOVER_VERSION {
+            store.config().without_failover()
+        } else {
+            store.config()
+        };
         let mut link = Self {
-            recording: Recording::new(store.config(), DEFAULT_SEED),
+            recording: Recording::new(defaults, DEFAULT_SEED),
             at: Time::ZERO,
             packed_inputs: None,
         };
@@ -262,13 +270,15 @@ impl LinkParts {
     }
 }
 
-fn check_version(query: &str) -> Result<(), ShareError> {
+fn version_of(query: &str) -> Result<u32, ShareError> {
     // A link written by hand needs no version.
-    let Some(version) = query.split('&').find_map(|part| part.strip_prefix("v=")) else {
-        return Ok(());
-    };
-    match version.parse() {
-        Ok(1..=VERSION) => Ok(()),
+    let version = query.split('&').find_map(|part| part.strip_prefix("v="));
+    version.map_or(Ok(VERSION), parse_version)
+}
+
+fn parse_version(text: &str) -> Result<u32, ShareError> {
+    match text.parse() {
+        Ok(version @ 1..=VERSION) => Ok(version),
         Ok(0) | Err(_) => Err(ShareError::BadPart("v")),
         Ok(_) => Err(ShareError::LaterVersion),
     }
@@ -276,31 +286,6 @@ fn check_version(query: &str) -> Result<(), ShareError> {
 
 fn unescape(value: &str) -> Result<Cow<'_, str>, ShareError> {
     percent_decode_str(value).decode_utf8().map_err(|_| ShareError::Damaged)
-}
-
-/// The beginning of an address fragment that contains a schedule.
-pub const SCHEDULE_PREFIX: &str = "schedule/";
-
-/// Returns the address fragment for a scene: a checksum, followed by the compressed schedule.
-pub fn encode_schedule(text: &str) -> String {
-    format!("{SCHEDULE_PREFIX}{}{}", checksum(text), payload::pack(text.as_bytes()))
-}
-
-/// Reverses [`encode_schedule`]. `code` is the URL fragment without its `schedule/` prefix. Anything from the first `&`
-/// on is ignored.
-pub fn decode_schedule(code: &str) -> Result<String, ShareError> {
-    let code = code.split('&').next().unwrap_or_default();
-    let (sum, packed) = code.split_at_checked(CHECKSUM_CHARS).ok_or(ShareError::Damaged)?;
-    if packed.len() > LENGTH_MAX {
-        return Err(ShareError::TooLong);
-    }
-
-    let bytes = payload::unpack(packed, SCHEDULE_MAX)?;
-    let text = String::from_utf8(bytes).map_err(|_| ShareError::Damaged)?;
-    if checksum(&text) != sum {
-        return Err(ShareError::Damaged);
-    }
-    Ok(text)
 }
 
 #[cfg(test)]
@@ -405,16 +390,6 @@ mod tests {
     }
 
     #[test]
-    fn a_link_contains_the_schedule_of_a_scene() {
-        let text = "zoo local\nsay \"¿Qué pasa?\"";
-        let link = encode_schedule(text);
-        let code = link.strip_prefix("schedule/").expect("a schedule");
-        assert_eq!(decode_schedule(code), Ok(text.into()));
-        assert_eq!(decode_schedule(&code[..code.len() - 1]), Err(ShareError::Damaged));
-        assert_eq!(decode_schedule(""), Err(ShareError::Damaged));
-    }
-
-    #[test]
     fn a_link_has_no_character_that_a_browser_would_escape() {
         let presentation = Presentation {
             hidden: vec!["Zürich".into(), "A & B".into()],
@@ -444,8 +419,8 @@ mod tests {
         let cases = [
             ("", "names an unknown store"),
             ("elephant?seed=1", "elephant"),
-            ("replicated?v=3", "a later version"),
-            ("elephant?v=3&trunk=long", "a later version"),
+            ("replicated?v=4", "a later version"),
+            ("elephant?v=4&trunk=long", "a later version"),
             ("replicated?v=new", "`v`"),
             ("replicated?replicas=9000", "must be a number from 1 to 1000"),
             ("replicated?fanout=9", "fanout (9) must not exceed"),

@@ -67,7 +67,7 @@ enum Weight {
 impl Obstacle {
     /// Finds the obstacle of `attempt`, a request that a client has sent.
     pub(super) fn find(attempt: &Transmission, log: &EventLog, servers: &[ServerState], world: &World) -> Option<Self> {
-        let request = attempt.message.as_request()?.id;
+        let request = attempt.attempted_request()?;
         let mut obstacles = Vec::new();
 
         // No request ever reaches a view service. But while no server leads, every request depends on it.
@@ -86,7 +86,7 @@ impl Obstacle {
         for sent in messages_since(attempt, log) {
             if sent.handled_in().is_some() {
                 involved.push(sent.to);
-            } else if (sent.carries_request() || sent.message.replied_to().is_some())
+            } else if (sent.carries_request() || sent.id == attempt.id || sent.message.replied_to().is_some())
                 && let Some((_, why)) = Absence::among(&[sent.to], sent.from, world).pop()
                 && (why != Absence::Held || sent.outcome == MessageOutcome::Outstanding)
             {
@@ -134,13 +134,30 @@ impl Obstacle {
         }
     }
 
-    /// Returns the store's reason for the wait, or the empty string.
-    pub(crate) fn reason(&self) -> &'static str {
+    /// Returns why the store can't get around the obstacle, or the empty string.
+    pub(crate) fn reason(&self, config: &ClusterConfig, world: &World) -> &'static str {
         match self {
+            _ if self.is_loss_of_only_proxy(config, world) => {
+                "Clients send all requests to this one proxy, so it is a single point of failure."
+            }
             Self::Wait(shortfall) => shortfall.wait.reason,
             Self::Unreachable { outdated_map: None, .. } => "",
             Self::Unreachable { .. } => "A client keeps its shard map until a server refuses one of its requests.",
         }
+    }
+
+    /// Whether the store's only proxy is out of a client's reach, or is cut off from all other servers.
+    fn is_loss_of_only_proxy(&self, config: &ClusterConfig, world: &World) -> bool {
+        let Some(proxy) = config.only_proxy() else {
+            return false;
+        };
+        if let Self::Unreachable { from, to, why, .. } = *self
+            && (!config.is_server(from) || !config.is_server(to))
+        {
+            return why != Absence::Held && (from == proxy || to == proxy);
+        }
+        let mut others = config.server_ids().filter(|server| *server != proxy);
+        others.all(|server| world.is_cut(proxy, server) || world.is_cut(server, proxy))
     }
 }
 

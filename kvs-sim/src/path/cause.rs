@@ -122,6 +122,16 @@ pub(super) fn obstacle(graph: &CausalGraph<'_>, narrator: &Narrator<'_>) -> Opti
         return Some(text);
     };
 
+    if is_sticky
+        && graph
+            .log
+            .steps
+            .iter()
+            .any(|step| step.node == graph.client && step.fails_over())
+    {
+        text += " Sent elsewhere, the write could take effect twice, so only the next request moves on.";
+    }
+
     // Without the following sentences, it would seem that the client has only picked the wrong server.
     let servers: Vec<NodeId> = graph.config.server_ids().collect();
     let absent = Absence::among(&servers, graph.client, &graph.world);

@@ -5,6 +5,7 @@ use alloc::vec::Vec;
 
 use serde::{Serialize, Serializer};
 
+use super::HealthCheck;
 use crate::data::SortedMap;
 use crate::message::Call;
 use crate::model::{Key, KeyEntry, Request};
@@ -63,6 +64,9 @@ pub(super) struct SentRequest {
     /// other servers.
     pub(super) initial_server: NodeId,
     pub(super) request: Arc<Request>,
+    /// None unless the request is a write whose server has to pass a health check first.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) health_check: Option<HealthCheck>,
 }
 
 impl SentRequest {
@@ -71,6 +75,7 @@ impl SentRequest {
             server,
             initial_server: server,
             request,
+            health_check: None,
         }
     }
 }

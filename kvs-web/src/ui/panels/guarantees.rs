@@ -14,7 +14,7 @@ use yew::prelude::*;
 use super::term::term;
 use super::time_controls::clock;
 use crate::model::work::{CheckLimit, CheckResults, GuaranteeResult, Verdicts};
-use crate::model::zoo::guarantees::{AvailabilityClaim, availability};
+use crate::model::zoo::guarantees::{AvailabilityClaim, availability, proxy_warning};
 use crate::ui::shared_player::SharedPlayer;
 
 #[derive(Properties, PartialEq)]
@@ -57,6 +57,9 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
             <h2 id="promises-title">{ "Guarantees" }</h2>
             if props.shows_summary {
                 <p class="hint">{ props.player.read(|player| player.config().promise()) }</p>
+            }
+            if let Some(warning) = props.player.read(|player| proxy_warning(player.config())) {
+                <p class="hint">{ warning }</p>
             }
             <ul class="verdicts">
                 { for claimed.iter().map(row) }
