@@ -19,7 +19,8 @@ pub enum Survives {
     ///
     /// This promise ends when a server at the client's site crashes, or when the shard map changes. After that, the
     /// store only promises [`TransientFaults`](Self::TransientFaults). That is also all it promises to clients that
-    /// have switched sites. A client that fails over is also served by any replica that has all that the client has seen.
+    /// have switched sites. A client that fails over is also served by any replica that has everything that the client
+    /// has seen.
     AllButOwnSite,
 }
 
