@@ -168,6 +168,37 @@ fn a_crash_of_a_clients_replica_costs_her_one_write_and_not_the_service() {
     }
 }
 
+#[test]
+fn a_read_that_has_failed_over_is_explained_by_the_replica_that_makes_it_wait() {
+    let mut reader = Reader::open("sharded-replicated");
+    for action in [
+        "cut BerlinC | TokyoC LimaC",
+        "Alice: put cart=tea",
+        "crash BerlinC",
+        "heal",
+    ] {
+        reader.watch(action);
+    }
+
+    let narration = reader.watch("Alice: get cart");
+
+    let (_, conclusion) = narration.rsplit_once("Alice gets no reply.").unwrap();
+    assert_contains(conclusion, "needs a newer version of `cart`");
+    assert!(!conclusion.contains("can't reach"), "{conclusion}");
+}
+
+#[test]
+fn a_write_that_is_held_back_is_not_called_missing() {
+    let mut reader = Reader::open("sharded-replicated");
+    for action in ["Alice: put cart=tea", "crash BerlinC"] {
+        reader.watch(action);
+    }
+
+    let narration = reader.watch("Alice: put pin=9");
+
+    assert_contains(&narration, "A newer write is held back on BerlinA");
+}
+
 const ONLY_PROXY: &str = "this one proxy, so it is a single point of failure";
 
 #[test]

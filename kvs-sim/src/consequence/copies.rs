@@ -77,6 +77,7 @@ impl<'a> Copies<'a> {
                     key: self.key.clone(),
                     groups: groups.to_vec(),
                     restarted,
+                    holding_back: self.servers_holding_back(),
                     is_rumor_dead: self.is_rumor_dead(),
                 })
             }
@@ -208,6 +209,11 @@ impl<'a> Copies<'a> {
         let mut groups = self.groups();
         groups.retain(|group| write.is_reflected_in(&group.values));
         groups.into_iter().flat_map(|group| group.replicas).collect()
+    }
+
+    fn servers_holding_back(&self) -> Vec<NodeId> {
+        let running = self.servers.iter().copied().filter(|id| self.run.world.is_up(*id));
+        running.filter(|server| self.holds_back(*server)).collect()
     }
 
     fn holds_back(&self, server: NodeId) -> bool {

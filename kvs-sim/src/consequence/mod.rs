@@ -64,6 +64,8 @@ pub enum Consequence {
         groups: Vec<ReplicaGroup>,
         /// Those outside of the largest group that have restarted since the last write of the key began.
         restarted: Vec<NodeId>,
+        /// Those that have a newer value, but don't show it before its dependencies have arrived.
+        holding_back: Vec<NodeId>,
         /// Whether the replicas spread writes as rumors, but none has a rumor anymore, and no message is about the key.
         is_rumor_dead: bool,
     },

@@ -114,10 +114,15 @@ impl Consequence {
                 key,
                 groups,
                 restarted,
+                holding_back,
                 is_rumor_dead,
             } => {
                 let why = match explain_disagreement(groups, restarted, narrator, world) {
                     Some(fault) => fault,
+                    None if !holding_back.is_empty() => format!(
+                        "A newer write is held back on {}, until its causes arrive.",
+                        narrator.name_all(holding_back)
+                    ),
                     None if *is_rumor_dead => "The rumor has died: no replica spreads it anymore.".into(),
                     None => "Not every write has reached every replica.".into(),
                 };

@@ -121,8 +121,16 @@ fn last_obstacle(recorder: &Recorder<'_>, graph: &CausalGraph<'_>) -> Option<Obs
         .is_none()
         .then(|| recorder.obstacle(graph.client, end))
         .flatten();
-    let earlier = attempts.iter().filter(|step| step.node == graph.client);
-    let mut obstacle = Obstacle::weightiest(earlier.filter_map(|step| step.obstacle.as_ref()).chain(&current).rev())?;
+    let mut earlier = attempts.iter().filter(|step| step.node == graph.client);
+    let mut obstacles: Vec<&Obstacle> = earlier.clone().filter_map(|step| step.obstacle.as_ref()).collect();
+    obstacles.extend(&current);
+
+    // A client that has failed over to a server that makes it wait doesn't depend on the servers that it can't reach.
+    let is_wait = |obstacle: &&Obstacle| matches!(obstacle, Obstacle::Wait(_));
+    if earlier.any(Step::fails_over) && obstacles.iter().any(is_wait) {
+        obstacles.retain(is_wait);
+    }
+    let mut obstacle = Obstacle::weightiest(obstacles.into_iter().rev())?;
 
     if let Obstacle::Unreachable { to, is_sticky, .. } = &mut obstacle {
         let mut requests = recorder.log.messages.iter().filter(|sent| sent.from == graph.client);

@@ -7,6 +7,7 @@ use kvs_lesson::share::{self, ShareError};
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::{FoundRun, SearchJob};
 use kvs_process::message::Caption;
+use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Role, Survives};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -73,6 +74,11 @@ pub fn availability(config: &ClusterConfig) -> Option<AvailabilityClaim> {
         Survives::AllBut(1) => Some(AvailabilityClaim {
             title: "Each replica answers alone",
             meaning: "A client is served by any replica that it reaches.",
+        }),
+        Survives::AllButOwnSite if config.routing == RoutingOptions::Failover => Some(AvailabilityClaim {
+            title: "Each site answers alone",
+            meaning: "A client that stays at its site is served, even while the site is cut off. After a crash, it is \
+                      served by any replica that has what it has seen. This guarantee holds if no shard moves.",
         }),
         Survives::AllButOwnSite => Some(AvailabilityClaim {
             title: "Each site answers alone",
