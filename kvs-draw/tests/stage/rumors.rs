@@ -145,6 +145,6 @@ fn an_author_can_choose_the_field() {
 
     let stage = drawn(&run(RUMOR_HAS_DIED), &options);
 
-    assert_eq!(texts(&stage, "R1 field"), ["rumor: lost interest"]);
+    assert_eq!(texts(&stage, "R1 field"), ["rumor: stopped"]);
     assert_eq!(texts(&stage, "R3 field"), ["rumor: not heard"]);
 }

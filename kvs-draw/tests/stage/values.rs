@@ -46,6 +46,22 @@ fn gossip_replica_shows_a_deleted_key() {
     assert_eq!(texts(&stage, "R1 values")[0], "x = ✕ deleted");
 }
 
+#[test]
+fn card_leaves_out_all_siblings_of_a_key_rather_than_some() {
+    let stage = stage_after(
+        "
+        zoo replicated
+        C1: put cart=milk -> R1 expect ok
+        C2: put cart=eggs -> R1 expect ok
+        C1: put x=a -> R1 expect ok
+        C2: put x=b -> R1 expect ok
+        ",
+    );
+
+    let expected = ["x = a", "dot (R1, 1)", "and b", "dot (R1, 2)", "+2 more"];
+    assert_eq!(texts(&stage, "R1 values"), expected);
+}
+
 /// Lets two replicas on different sides of a wall each take a write, and returns what the first shows after the merge.
 fn after_merge(options: &str, first: &str, second: &str) -> Vec<String> {
     let stage = stage_after(&format!(

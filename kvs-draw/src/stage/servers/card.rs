@@ -133,7 +133,7 @@ impl Card<'_> {
         let sign = rumor::sign(state, rumor::hue(view, news), at, shape.font_size);
         self.elements.push(sign.key("rumor sign"));
         if chosen.is_empty() {
-            self.rumor_words = rumor::wordings(state).into();
+            self.rumor_words = rumor::wordings(state);
         }
         beside.left += taken;
         beside
@@ -329,7 +329,10 @@ impl Card<'_> {
         let shape = self.pen.shape;
         let mut rows: Vec<Area> = (0..row_count).map(|_| self.rows.next(shape.line_height())).collect();
         rows.reverse();
-        let has_note_rows = rows_with_notes(lines) <= row_count;
+        let more = [format!("+{left_out} more"), format!("+{left_out}")];
+        // Without a row of its own, the count takes the place of the last note.
+        let more_row = (left_out > 0 && lines.len() < row_count).then(|| rows.remove(0));
+        let has_note_rows = rows_with_notes(lines) <= rows.len();
         let size = if topic == "values" {
             VALUE_FACTOR * shape.font_size
         } else {
@@ -339,13 +342,13 @@ impl Card<'_> {
         let mut drawn = element("g");
         for (index, line) in lines.iter().enumerate() {
             let Some(row) = rows.pop() else { break };
-            let more = [format!("+{left_out} more"), format!("+{left_out}")];
-            let has_more = left_out > 0 && index + 1 == lines.len();
+            let has_more = left_out > 0 && more_row.is_none() && index + 1 == lines.len();
             let note_row =
                 rows.pop_if(|_| has_note_rows && !line.notes.is_empty() && !self.fits_inline(line, row, size));
             let notes = if has_more { &more[..] } else { &line.notes };
             drawn = drawn.child(self.draw_line(line, notes, row, note_row, size));
         }
+        drawn = drawn.children(more_row.and_then(|row| self.pen.small_print(&more, MUTED_HUE, row, Anchor::Start)));
         if lines.is_empty()
             && topic == "values"
             && !self.shows_chosen_field()

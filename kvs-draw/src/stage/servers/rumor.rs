@@ -26,14 +26,14 @@ const LEGEND_FONT_SIZE: f64 = 13.0;
 const LEGEND_ENTRY_EMS: f64 = 10.4;
 
 /// Returns the ways to say a state on a card, from the most detailed to the shortest.
-pub(super) fn wordings(state: RumorState) -> [String; 3] {
-    let wordings = match state {
-        RumorState::Unheard => ["hasn't heard the rumor", "hasn't heard", "unaware"],
-        RumorState::Spreading => ["spreads the rumor", "spreads it", "spreads"],
+pub(super) fn wordings(state: RumorState) -> Vec<String> {
+    let wordings: &[&str] = match state {
+        RumorState::Unheard => &["hasn't heard the rumor", "hasn't heard"],
+        RumorState::Spreading => &["spreads the rumor", "spreads it"],
         // Beside a server's name, "stopped" alone would read like a crash.
-        RumorState::Stopped => ["stopped spreading", "lost interest", "quiet"],
+        RumorState::Stopped => &["stopped spreading"],
     };
-    wordings.map(String::from)
+    wordings.iter().copied().map(String::from).collect()
 }
 
 /// Returns the color of the client whose write the rumor is about.

@@ -79,7 +79,13 @@ impl Values<'_> {
         let mut shown = Vec::new();
         let mut left_out = keys.len().saturating_sub(KEYS_MAX);
         for index in ranked.into_iter().take(KEYS_MAX) {
-            for line in self.lines_of(&keys[index]) {
+            let lines = self.lines_of(&keys[index]);
+            // Some of a key's siblings would pass for its whole value. Only the first key is worth that.
+            if !shown.is_empty() && shown.len() + lines.len() > lines_max {
+                left_out += lines.len();
+                continue;
+            }
+            for line in lines {
                 if shown.len() < lines_max {
                     shown.push((index, line));
                 } else {
@@ -342,7 +348,7 @@ impl Values<'_> {
         let (words, hue) = match self.view.rumor().and_then(|rumor| rumor.state_of(self.id)) {
             Some(RumorState::Unheard) => ("not heard", MUTED_HUE),
             Some(RumorState::Spreading) => ("spreads it", Hue::None),
-            Some(RumorState::Stopped) => ("lost interest", Hue::None),
+            Some(RumorState::Stopped) => ("stopped", Hue::None),
             None => (UNSET, MUTED_HUE),
         };
         Line::of_field("rumor", words, hue)
