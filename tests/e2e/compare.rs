@@ -31,10 +31,7 @@ fn partition_blocks_paxos_while_gossip_answers() {
     page.wait_for("[data-side='2'] [data-wall]");
     page.click("[aria-label='Bob: put eggs']");
 
-    page.wait_for_text(
-        DIFFERENCE,
-        "Replicated: the replicas disagree. Linearizable: no answer.",
-    );
+    page.wait_for_text(DIFFERENCE, " ms; the replicas disagree. Linearizable: no answer.");
     page.wait_for_text(DIFFERENCE, "Proxy is beyond the wall");
 }
 

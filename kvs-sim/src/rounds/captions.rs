@@ -256,8 +256,8 @@ impl<'a> RoundNarrator<'a> {
         let config = self.lookahead.config();
         let forwarded: Vec<&Member> = draft.members.iter().filter(|member| member.is_forwarded).collect();
         let server = match forwarded[..] {
-            [only] => self.narrator.name(log.messages[only.message].to),
-            _ => server,
+            [only] => format!("{}, via {server}", self.narrator.name(log.messages[only.message].to)),
+            _ => server.into(),
         };
         let headline = match sent.message.as_request().map(|request| &request.op) {
             Some(KVSOperation::Put(key, value)) => format!("{client} sends {key} = {value} to {server}."),

@@ -15,9 +15,17 @@ use super::zoo::parts::StoreType;
 /// Two reply times count as different if one is at least this many percent of the other. Less can be luck.
 const SLOWER_PERCENT_MIN: u64 = 120;
 
-/// The most important thing that a request or a fault has cost the clients of a store.
+/// The cost of a request or a fault to the clients of a store. It has at least one of its two parts.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Price {
+pub struct Price {
+    /// A request's response, and how long its client has waited for it.
+    reply: Option<(KVSResponse, Span)>,
+    effect: Option<Effect>,
+}
+
+/// The most important thing that has happened, apart from a reply.
+#[derive(Clone, Debug, PartialEq, Eq)]
+enum Effect {
     /// A read has missed a confirmed write.
     StaleRead,
     /// A confirmed write is gone.
@@ -28,8 +36,6 @@ pub enum Price {
     Merged(Vec<Value>),
     /// The client can't tell what has become of its request.
     NoAnswer,
-    /// The client has only had to wait this long for this response.
-    Time(KVSResponse, Span),
     /// After a fault, some requests would get no reply.
     Outage,
     /// After a fault, all requests still get a reply.
@@ -39,40 +45,64 @@ pub enum Price {
 impl Price {
     /// Returns `None` if the lesson says nothing about clients.
     pub fn of(lesson: &Lesson<'_>) -> Option<Self> {
-        Some(match (&lesson.consequence, lesson.ending) {
-            (Some(Consequence::StaleRead { .. } | Consequence::NonMonotonicRead { .. }), _) => Self::StaleRead,
-            (Some(Consequence::LostWrite { .. } | Consequence::LostConflict(_)), _) => Self::LostWrite,
-            (Some(Consequence::Disagreement { .. }), _) => Self::Disagreement,
-            (Some(Consequence::Agreement { values, .. }), _) => Self::Merged(values.clone()),
-            (None | Some(Consequence::Resolution(_)), Ending::Request(path)) => match (&path.reply, path.latency()) {
-                (Some(Outcome::Ok(response)), Some(latency)) => Self::Time(response.clone(), latency),
-                _ => Self::NoAnswer,
-            },
-            (None, Ending::Fault(story)) if story.blocks_requests => Self::Outage,
-            (None, Ending::Fault(story)) if !story.conclusion.result.is_empty() => Self::Nothing,
-            (_, Ending::Fault(_) | Ending::Open) => return None,
-        })
+        let mut reply = None;
+        if let Ending::Request(path) = lesson.ending
+            && let Some(Outcome::Ok(response)) = &path.reply
+        {
+            reply = path.latency().map(|latency| (response.clone(), latency));
+        }
+
+        let effect = match (&lesson.consequence, lesson.ending) {
+            (Some(Consequence::StaleRead { .. } | Consequence::NonMonotonicRead { .. }), _) => Some(Effect::StaleRead),
+            (Some(Consequence::LostWrite { .. } | Consequence::LostConflict(_)), _) => Some(Effect::LostWrite),
+            (Some(Consequence::Disagreement { .. }), _) => Some(Effect::Disagreement),
+            // The response to a read already has the merged values.
+            (Some(Consequence::Agreement { .. }), Ending::Request(path)) if !path.op.is_write() => None,
+            (Some(Consequence::Agreement { values, .. }), _) => Some(Effect::Merged(values.clone())),
+            (None | Some(Consequence::Resolution(_)), Ending::Request(_)) => {
+                reply.is_none().then_some(Effect::NoAnswer)
+            }
+            (None, Ending::Fault(story)) if story.blocks_requests => Some(Effect::Outage),
+            (None, Ending::Fault(story)) if !story.conclusion.result.is_empty() => Some(Effect::Nothing),
+            (_, Ending::Fault(_) | Ending::Open) => None,
+        };
+        // Nobody cares how fast a wrong answer was.
+        let reply = reply.filter(|_| !matches!(effect, Some(Effect::StaleRead | Effect::LostWrite)));
+        (reply.is_some() || effect.is_some()).then_some(Self { reply, effect })
     }
 
     /// Returns a headline that contrasts the prices of two stores with these titles.
     pub fn contrast([first, second]: [&Self; 2], [first_title, second_title]: &[String; 2]) -> String {
         let alike = |price: String| format!("With {first_title} as with {second_title}: {price}.");
-        match (first, second) {
-            (Self::Time(response, one), Self::Time(other_response, other))
-                if mean_the_same(response, other_response) && are_similar(*one, *other) =>
+        match (&first.reply, &second.reply) {
+            (Some((response, one)), Some((other_response, other)))
+                if first.effect == second.effect
+                    && mean_the_same(response, other_response)
+                    && are_similar(*one, *other) =>
             {
-                alike(format!("{} after about the same time", response.quoted()))
+                alike(first.words(|_| "about the same time".into()))
             }
-            _ if first == second => alike(first.words()),
+            _ if first == second => alike(first.words(exact_time)),
             _ => format!("{} {}", first.headline(first_title), second.headline(second_title)),
         }
     }
 
     /// Returns a sentence that says that this is the price of the store with this title.
     pub fn headline(&self, title: &str) -> String {
-        format!("{title}: {}.", self.words())
+        format!("{title}: {}.", self.words(exact_time))
     }
 
+    fn words(&self, time_words: fn(Span) -> String) -> String {
+        let mut parts = Vec::new();
+        if let Some((response, time)) = &self.reply {
+            parts.push(format!("{} after {}", response.quoted(), time_words(*time)));
+        }
+        parts.extend(self.effect.as_ref().map(Effect::words));
+        parts.join("; ")
+    }
+}
+
+impl Effect {
     fn words(&self) -> String {
         match self {
             Self::StaleRead => "a stale read".into(),
@@ -84,11 +114,14 @@ impl Price {
                 format!("all replicas have {}", list(quoted.collect()))
             }
             Self::NoAnswer => "no answer".into(),
-            Self::Time(response, time) => format!("{} after {}", response.quoted(), format_duration(time.as_us())),
             Self::Outage => "some requests fail".into(),
             Self::Nothing => "requests still succeed".into(),
         }
     }
+}
+
+fn exact_time(time: Span) -> String {
+    format_duration(time.as_us())
 }
 
 /// Stores have different kinds of responses for the same values.

@@ -74,7 +74,10 @@ fn a_swap_says_which_values_each_type_keeps_and_why() {
 fn a_swap_says_which_request_now_gets_no_reply() {
     let caption = zoo_with(&["Raft"]).run.caption();
 
-    assert_eq!(caption.headline, "Raft: no answer. Replicated: the replicas disagree.");
+    assert_eq!(
+        caption.headline,
+        "Raft: no answer. Replicated: `ok` after 71 ms; the replicas disagree."
+    );
     assert!(caption.reason.starts_with("Bob gets no reply"), "{caption:?}");
 }
 

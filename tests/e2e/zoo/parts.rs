@@ -35,7 +35,7 @@ fn swapped_protocol_is_compared_with_the_old_one_until_it_is_undone() {
     page.wait_for("[data-shown=raft]");
     page.wait_for_text(
         "[data-testid=caption]",
-        "Raft: no answer. Replicated: the replicas disagree.",
+        "Raft: no answer. Replicated: ok after 71 ms; the replicas disagree.",
     );
 
     page.click("[data-testid=undo]");
