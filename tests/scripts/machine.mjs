@@ -51,7 +51,7 @@ const STUBS = {
   npm: `[ "$1" != install ] || { mkdir -p "$3"; cd "$3"; create package-lock.json; }
     case $* in
     --version) echo 10.0.0 ;;
-    ci*) create node_modules/.bin/esbuild ;;
+    ci*) create node_modules/esbuild/package.json ;;
     *binaryen@*) create node_modules/.bin/wasm-opt 132 ;;
     *axe-core@*) create node_modules/axe-core/axe.min.js ;;
     *prettier@*) create node_modules/.bin/prettier ;;

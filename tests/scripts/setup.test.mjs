@@ -101,7 +101,17 @@ test("the build goes on after a failed installation of its packages", () => {
   machine.run("cargo tools prepare");
 
   assert.ok(existsSync(machine.path(".cache/kvs-zoo/bin/mdbook")));
-  machine.run('[ -e "$(cargo tools packages)/.bin/esbuild" ]');
+  machine.run('[ -e "$(cargo tools packages)/esbuild/package.json" ]');
+});
+
+test("packages that were deleted from the cache are installed again", () => {
+  const machine = new Machine();
+  const packages = machine.run("cargo tools packages 2>/dev/null").replace("~", machine.path(""));
+  rmSync(`${packages}/esbuild`, { recursive: true });
+
+  machine.run("cargo tools prepare");
+
+  assert.ok(existsSync(`${packages}/esbuild/package.json`));
 });
 
 test("a tool is compiled if its download has the wrong checksum", () => {

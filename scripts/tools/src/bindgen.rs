@@ -42,7 +42,8 @@ pub(crate) fn provide(cache: &Cache) -> Result {
 }
 
 fn install(cache: &Cache, home: &Path) -> Result {
-    eprintln!("setup: installing {PROGRAM} into {}", cache.folder().display());
+    let folder = cache.folder().display();
+    eprintln!("setup: installing {PROGRAM} into {folder}, because the PATH doesn't have version {VERSION}");
     let bin = home.join("bin");
     fs::create_dir_all(&bin)?;
     let Err(reason) = download(cache, &bin) else {

@@ -22,7 +22,10 @@ pub(crate) struct Cache {
 impl Cache {
     pub(crate) fn open() -> Result<Self> {
         let folder = caches()?.join("kvs-zoo");
-        let lock = lock(&folder).map_err(|error| format!("can't write to {}: {error}", folder.display()))?;
+        let lock = lock(&folder).map_err(|error| {
+            let folder = folder.display();
+            format!("can't write to {folder}: {error}. On Linux, XDG_CACHE_HOME chooses another place.")
+        })?;
 
         let mut folders = vec![folder.join("bin")];
         folders.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));

@@ -35,10 +35,12 @@ pub(crate) fn provide_runtime(cache: &Cache) -> Result<Command> {
 pub(crate) fn provide_packages(cache: &Cache) -> Result<PathBuf> {
     let checksum = sha256(Path::new("kvs-web/package-lock.json"))?;
     let home = cache.folder().join(format!("page-{}", &checksum[..CHECKSUM_DIGITS]));
-    if !home.exists() {
+    let packages = home.join("node_modules");
+    // A program that cleans caches may have deleted the files, and left their folders.
+    if !packages.join("esbuild/package.json").exists() {
         install_packages(cache, &home)?;
     }
-    Ok(home.join("node_modules"))
+    Ok(packages)
 }
 
 fn has_node() -> bool {
@@ -59,15 +61,20 @@ fn install_packages(cache: &Cache, home: &Path) -> Result {
         fs::copy(Path::new("kvs-web").join(file), scratch.join(file))?;
     }
     npm.args(["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]);
+    // The user's settings may leave these out.
+    npm.args(["--include=dev", "--include=optional"]);
     // Our own output is the folder, and nothing else.
     npm.current_dir(&scratch).stdout(std::io::stderr());
-    run(&mut npm).map_err(|error| format!("can't install the page's packages from npm: {error}."))?;
+    run(&mut npm).map_err(|error| format!("can't install the page's packages from npm: {error}. Try again."))?;
+    if home.exists() {
+        fs::remove_dir_all(home)?;
+    }
     Ok(fs::rename(scratch, home)?)
 }
 
 fn provide_deno(cache: &Cache) -> Result<Command> {
     let program = cache.folder().join(format!("deno-{DENO_VERSION}{EXE_SUFFIX}"));
-    if !program.exists() {
+    if version_of(Command::new(&program)).is_none() {
         install_deno(cache, &program).map_err(|error| {
             format!("{error}\nThe build needs Deno only if you have no Node.js {OLDEST_NODE} or newer, with npm.")
         })?;

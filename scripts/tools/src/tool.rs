@@ -1,8 +1,8 @@
 //! The tools that are written in Rust. A missing one comes from the first of these that has it: its official build,
 //! conda-forge if the user has micromamba, or cargo, which compiles it.
 
-use std::fs;
 use std::process::Command;
+use std::{fs, io};
 
 use crate::Result;
 use crate::cache::Cache;
@@ -85,12 +85,17 @@ impl Tool {
             return Ok(());
         }
 
-        eprintln!("setup: installing {name} into {}", cache.folder().display());
-        let Err(reason) = self.download(cache) else {
+        let folder = cache.folder().display();
+        eprintln!("setup: installing {name} into {folder}, because the PATH has no version {oldest} or newer");
+        let Err(mut reason) = self.download(cache) else {
             return Ok(());
         };
-        if self.take_from_conda_forge(cache).is_ok() {
-            return Ok(());
+        if version_of(Command::new("micromamba")).is_some() {
+            eprintln!("setup: taking {name} from conda-forge, because {reason}");
+            match self.take_from_conda_forge(cache) {
+                Ok(()) => return Ok(()),
+                Err(error) => reason = error,
+            }
         }
 
         eprintln!("setup: compiling {name}, which can take minutes, because {reason}");
@@ -107,18 +112,17 @@ impl Tool {
     fn take_from_conda_forge(&self, cache: &Cache) -> Result {
         let prefix = cache.scratch()?.join("conda");
         // `--no-deps` leaves out conda's own C library and compiler.
-        let micromamba = Command::new("micromamba")
-            .args(["create", "--yes", "--no-deps", "--always-copy", "--prefix"])
+        run(Command::new("micromamba")
+            .args(["create", "--quiet", "--yes", "--no-deps", "--always-copy", "--prefix"])
             .arg(&prefix)
             .args(["--override-channels", "--channel", "conda-forge"])
             .arg(format!("{}>={}", self.name, self.oldest))
-            .output()?;
+            .stdout(io::stderr()))?;
 
         let program = prefix.join("bin").join(self.name);
-        if !micromamba.status.success() || version_of(Command::new(&program)).is_none() {
-            return Err("conda-forge has no build that runs here".into());
-        }
-        Ok(fs::rename(program, cache.folder().join("bin").join(self.name))?)
+        version_of(Command::new(&program)).ok_or("the build of conda-forge doesn't run on this system")?;
+        fs::rename(program, cache.folder().join("bin").join(self.name))?;
+        Ok(fs::remove_dir_all(prefix)?)
     }
 
     /// Compiles without optimization, which is faster. These tools have little to do.
