@@ -5,7 +5,7 @@ use std::sync::Arc;
 use kvs_process::model::{KVSOperation, OperationKind, Value};
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
-use kvs_sim::check::explain::{Fix, Hop};
+use kvs_sim::check::explain::{Fix, Hop, is_small};
 use kvs_sim::world::Moment;
 
 use super::runs::Found;
@@ -150,7 +150,12 @@ fn harmless_edits_of_random_runs_change_no_fact() {
     for (seed, found) in &runs {
         let original = facts(found);
 
-        assert_eq!(facts(&with_empty_pause(found)), original, "seed {seed}");
+        // The two inputs of the pause can take a run past the size up to which it is explained in full.
+        let paused = with_empty_pause(found);
+        let is_explained_in_full = |found: &Found| is_small(&found.recording, found.anomaly.at);
+        if is_explained_in_full(&paused) == is_explained_in_full(found) {
+            assert_eq!(facts(&paused), original, "seed {seed}");
+        }
         // Commands also write or compare values, and those aren't renamed.
         if !found.recording.config.supports(OperationKind::Command) {
             assert_eq!(facts(&with_renamed_values(found)), original, "seed {seed}");
