@@ -266,10 +266,12 @@ impl ClientRouter {
         self.retry_policy != RetryPolicy::Anywhere && self.unconfirmed.contains(&server)
     }
 
-    /// Returns how many other servers the shard of `server` has.
-    pub(crate) fn alternatives_to(&self, server: NodeId) -> u32 {
-        let servers = self.map.view().shard_of(server).map_or(1, |shard| shard.nodes.len());
-        u32::try_from(servers - 1).unwrap_or(u32::MAX)
+    /// Returns how many other servers a request may fail over to, after `server`.
+    pub(crate) fn failover_attempts(&self, server: NodeId) -> u32 {
+        match self.map.view().shard_of(server) {
+            Some(shard) if self.fails_over() => u32::try_from(shard.nodes.len() - 1).unwrap_or(u32::MAX),
+            _ => 0,
+        }
     }
 
     /// Whether the choice of servers is independent of responses and timeouts.
@@ -316,16 +318,29 @@ impl ClientRouter {
         }
     }
 
-    /// Handles a request on which the client has given up. Depending on the retry policy, later requests go to the next
-    /// server. Returns true if the client thereby [fails over](Self::move_on).
-    pub fn on_give_up(&mut self, unresponsive: NodeId) -> bool {
+    /// Handles a request on which the client has given up. `unresponsive` has a server for each part of the request.
+    /// Depending on the retry policy, later requests go to the next server. Returns true if the client thereby [fails
+    /// over](Self::move_on).
+    pub fn on_give_up(&mut self, unresponsive: impl IntoIterator<Item = NodeId>) -> bool {
         let moves_on = match self.retry_policy {
             RetryPolicy::ReadsAnywhere => true,
             RetryPolicy::SameServer => self.options == RoutingOptions::Leader,
             // Each retry has already moved on to the next server.
             RetryPolicy::Anywhere => false,
         };
-        moves_on && self.move_on(unresponsive)
+        if !moves_on {
+            return false;
+        }
+
+        let mut has_failed_over = false;
+        for server in unresponsive {
+            has_failed_over |= self.move_on(server);
+            // Only a client that fails over must get away from every server that may be down.
+            if !self.fails_over() {
+                break;
+            }
+        }
+        has_failed_over
     }
 
     /// Handles a server that has declined a request. If the client [follows](Self::follow) servers, later requests go

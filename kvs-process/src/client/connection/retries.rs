@@ -9,7 +9,7 @@ use super::{Connection, PendingOperation, SentRequest};
 use crate::client::{ClientLibrary, ClientNode, ClientTimer};
 use crate::message::Message;
 use crate::model::transaction::TransactionOp;
-use crate::model::{KVSOperation, Outcome, Request, RequestId, VectorClock};
+use crate::model::{KVSOperation, Outcome, Request, RequestId};
 use crate::process::{Context, Mark, NodeId, StoreContext};
 use crate::routing::ClientRouter;
 use crate::routing::view::ShardView;
@@ -54,14 +54,9 @@ impl Connection {
         let is_server_chosen_by_user = pending.is_server_chosen_by_user();
         if pending.retries >= self.options.retries && !pending.has_untried_server(&self.router) {
             cx.mark(GAVE_UP, sequence);
-            if !is_server_chosen_by_user {
-                // Any part of a split request may be stuck, but other strategies than failover look only at the first.
-                let parts = if self.router.fails_over() { usize::MAX } else { 1 };
-                for sent in pending.in_flight.iter().take(parts) {
-                    if self.router.on_give_up(sent.server) {
-                        cx.mark(FAILED_OVER, sequence);
-                    }
-                }
+            let unresponsive = pending.in_flight.iter().map(|sent| sent.server);
+            if !is_server_chosen_by_user && self.router.on_give_up(unresponsive) {
+                cx.mark(FAILED_OVER, sequence);
             }
             return self.pending.take();
         }
@@ -90,11 +85,6 @@ impl Connection {
     pub fn give_up(&mut self, pending: &PendingOperation, may_take_effect: bool, cx: &mut Context<'_, ClientNode>) {
         let was_sent = !pending.in_flight.iter().any(SentRequest::is_withheld);
         let outcome = if may_take_effect && was_sent {
-            if !pending.blames_server(&self.router) {
-                // With causal delivery, a server holds a write until it has all updates that the client has seen. If a
-                // crash has erased one of them, no server would ever serve this client again.
-                self.seen.updates = VectorClock::default();
-            }
             self.start_session();
             Outcome::Maybe
         } else {
@@ -182,20 +172,13 @@ impl Connection {
 }
 
 impl PendingOperation {
-    /// Whether the client takes the timeout of this write for a failure of its server, and tries another one next. It
-    /// doesn't if that server has just passed a health check.
-    fn blames_server(&self, router: &ClientRouter) -> bool {
-        let may_be_down = |sent: &SentRequest| sent.health_check.is_none() && router.alternatives_to(sent.server) > 0;
-        !self.is_server_chosen_by_user() && self.in_flight.iter().any(may_be_down)
-    }
-
     /// Whether the request can fail over to a server that it hasn't tried. It does so even if its retries are used up.
     fn has_untried_server(&self, router: &ClientRouter) -> bool {
         let has_untried_server = |sent: &SentRequest| {
             let moves_on = sent.retry_target(router, self.is_server_chosen_by_user()) != sent.initial_server;
-            moves_on && self.retries < router.alternatives_to(sent.initial_server)
+            moves_on && self.retries < router.failover_attempts(sent.initial_server)
         };
-        router.fails_over() && self.in_flight.iter().any(has_untried_server)
+        self.in_flight.iter().any(has_untried_server)
     }
 }
 

@@ -78,11 +78,11 @@ fn causal_delivery_does_not_wait_for_updates_of_another_shard() {
     );
 }
 
-/// An unknown outcome makes the client start a new session.
+/// An unknown outcome makes the client start a new session. Only a client that fails over takes its clock along.
 #[test]
 fn new_session_does_not_wait_for_what_the_old_one_has_seen() {
     Run::play(
-        "zoo replicated delivery=causal retries=0
+        "zoo replicated delivery=causal retries=0 routing=sticky
          isolate R1
          put x=1 -> R1 expect ok
          put y=1 -> R2 expect unknown

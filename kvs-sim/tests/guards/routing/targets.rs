@@ -85,7 +85,7 @@ fn giving_up_changes_the_server_only_if_the_policy_asks_for_it() {
     ] {
         let mut router = router(options, policy);
 
-        router.on_give_up(NodeId(0));
+        router.on_give_up([NodeId(0)]);
 
         assert_eq!(targets(&router), expected, "{options:?}, {policy:?}");
     }
