@@ -2,7 +2,7 @@
 
 use kvs_process::model::{CrdtWrite, KVSOperation as Op, Key, StoredCrdt};
 use kvs_process::store::AnyValueType;
-use kvs_sim::explore::use_crdt;
+use kvs_search::explore::use_crdt;
 
 use crate::Random;
 use crate::erased_store::ErasedStore;

@@ -188,8 +188,8 @@ pub use kvs_process::model::{Merge, Request, RequestId};
 pub use kvs_process::process::{Context, NodeId};
 pub use kvs_process::store::guard::watch;
 pub use kvs_process::store::{Claim, Fault, Guarantee, Survives};
-pub use kvs_sim::explore::Coverage;
-pub use kvs_sim::search::{Replayed, Summary, Untested};
+pub use kvs_search::explore::Coverage;
+pub use kvs_search::search::{Replayed, Summary, Untested};
 
 pub use crate::cluster::{Client, Cluster, Messages};
 #[cfg(feature = "stores")]

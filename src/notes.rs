@@ -9,8 +9,8 @@ use std::fmt;
 use kvs_process::store::Names;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
+use kvs_search::explore::Counterexample;
 use kvs_sim::Runner;
-use kvs_sim::explore::Counterexample;
 use kvs_sim::world::Observer;
 
 /// Like `println!`, but the line only appears in the report of a [`Failure`](crate::Failure), prefixed with the name of

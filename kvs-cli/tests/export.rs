@@ -2,7 +2,7 @@
 
 use crate::program::{CommandExt, ERROR, SUCCESS, assert_contains, assert_lacks, kvs};
 
-const SCENE: &str = "../kvs-sim/tests/schedules/retry_after_lost_reply.kvs";
+const SCENE: &str = "../crates/kvs-sim/tests/schedules/retry_after_lost_reply.kvs";
 
 #[test]
 fn export_prints_only_the_history() {

@@ -5,7 +5,7 @@ use kvs_sim::schedule::Schedule;
 
 use crate::program::{CommandExt, ERROR, FAILURE, SUCCESS, assert_contains, assert_lacks, folder_with, kvs, save};
 
-const SCENE: &str = "../kvs-sim/tests/schedules/retry_after_lost_reply.kvs";
+const SCENE: &str = "../crates/kvs-sim/tests/schedules/retry_after_lost_reply.kvs";
 
 #[test]
 fn built_in_schedule_of_each_store_meets_its_expectations() {

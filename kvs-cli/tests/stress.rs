@@ -4,8 +4,8 @@ use kvs_check::foreign::{CheckOptions, ModelName, Reader};
 use kvs_check::{Budget, Verdict};
 use kvs_cli::stress::{StressConfig, StressReport, StressRunner};
 use kvs_process::time::{Span, Time};
+use kvs_search::explore::shrink;
 use kvs_sim::check::play;
-use kvs_sim::explore::shrink;
 use kvs_sim::schedule::Statement;
 use kvs_sim::{History, Recording, Replay, export};
 

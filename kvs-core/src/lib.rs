@@ -6,12 +6,12 @@
 //! # The five stores
 //!
 //! 1. **[Local](stores::local)** is one server with a map, so the last write wins. Read the map in
-//!    `/kvs-process/src/model/machine/key_value.rs`, and then `server/direct/requests.rs`. The next three stores use
-//!    the same server.
+//!    `/crates/kvs-process/src/model/machine/key_value.rs`, and then `server/direct/requests.rs`. The next three stores
+//!    use the same server.
 //! 2. **[Replicated](stores::replicated)** adds copies. A replica answers alone, tells the others later, and merges
 //!    what they tell it. Read the merge in `storage/lattice_core.rs`, and then `gossip/mod.rs` and `gossip/rumor.rs`.
 //! 3. **[Sharded](stores::sharded)** divides the keys among servers instead. A proxy hashes each key to find its shard.
-//!    Read the ring in `/kvs-process/src/routing/ring.rs`, and then `server/proxy.rs`.
+//!    Read the ring in `/crates/kvs-process/src/routing/ring.rs`, and then `server/proxy.rs`.
 //! 4. **[Sharded + replicated](stores::sharded_replicated)** gives each shard replicas that gossip, and lets clients
 //!    find the shard without a proxy. It adds causal consistency: a write stays hidden until the writes that it depends
 //!    on have arrived. Read `lattice/causal_wrapper.rs`, and then `seen.rs` and `visibility.rs` in `server/direct`.
@@ -73,11 +73,11 @@
 //!
 //! | name in the KVS Zoo | where it is here |
 //! |---|---|
-//! | [`KVSOperation`](kvs_process::model::KVSOperation) | `/kvs-process/src/model/operation.rs` |
-//! | [`KVSCore`](storage::KVSCore) | `KeyValue` in `/kvs-process/src/model/machine/key_value.rs` |
+//! | [`KVSOperation`](kvs_process::model::KVSOperation) | `/crates/kvs-process/src/model/operation.rs` |
+//! | [`KVSCore`](storage::KVSCore) | `KeyValue` in `/crates/kvs-process/src/model/machine/key_value.rs` |
 //! | [`LatticeKVSCore`](storage::LatticeKVSCore) | `storage/lattice_core.rs` |
-//! | [`Merge`](kvs_process::model::Merge) | `/kvs-process/src/model/merge.rs` |
-//! | [`VectorClock`](kvs_process::model::VectorClock) | `/kvs-process/src/model/clock/vector_clock.rs` |
+//! | [`Merge`](kvs_process::model::Merge) | `/crates/kvs-process/src/model/merge.rs` |
+//! | [`VectorClock`](kvs_process::model::VectorClock) | `/crates/kvs-process/src/model/clock/vector_clock.rs` |
 //! | [`DomPair`](lattice::DomPair), [`SetUnion`](lattice::SetUnion) | `lattice/dom_pair.rs`, `lattice/set_union.rs` |
 //! | `CausalString` | [`Siblings`](crdt::Siblings), an `MvRegister` (`lattice/mv_register.rs`) instead of a `DomPair` |
 //! | [`MapUnionWithTombstones`](lattice::MapUnionWithTombstones) | `lattice/map_union.rs`. It holds the rumors |
@@ -90,8 +90,8 @@
 //! # The other stores
 //!
 //! - [`stores::rabia`] replicates a state machine without a leader. `KVStoreSMR`, with its `KVStoreState`,
-//!   `KVStoreConfig` and `NotificationBus`, is in [`storage::smr`]. In `/kvs-process/src/model`, `machine/mod.rs` has
-//!   the trait `StateMachine`, and `notification.rs` has `ChangeNotification`.
+//!   `KVStoreConfig` and `NotificationBus`, is in [`storage::smr`]. In `/crates/kvs-process/src/model`,
+//!   `machine/mod.rs` has the trait `StateMachine`, and `notification.rs` has `ChangeNotification`.
 //! - [`stores::versioned`] has conditional puts, with `KeyValueServer`, `PacketLossWrapper` and a client that retries.
 //!   Its `Storage` trait and three engines are in [`storage::engine`]. With the feature `std`, they can use real files.
 //! - [`stores::primary_backup`] is strongly consistent, and [`stores::sharded_causal`] is highly available.

@@ -23,8 +23,8 @@ use kvs_process::model::{
     StoredCrdt, Value, VectorClock,
 };
 use kvs_process::store::{ClusterConfig, InitialState, Store, StoreInfo};
+use kvs_search::explore::{WorkLimit, use_crdt};
 use kvs_sim::check::PANIC;
-use kvs_sim::explore::{WorkLimit, use_crdt};
 use kvs_sim::schedule::LatticeCheck;
 use serde::{Serialize, Serializer};
 

@@ -1,8 +1,8 @@
 //! Schedules that expect a violation, as the playground opens them.
 
 use kvs_lesson::scene::Scene;
-use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{Search, SearchVerdict};
+use kvs_search::explore::CheckTarget;
+use kvs_search::search::{Search, SearchVerdict};
 
 use crate::library;
 use crate::support::parse_schedule;

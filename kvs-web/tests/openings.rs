@@ -4,8 +4,8 @@
 use kvs_player::Command;
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
+use kvs_search::explore::verify;
 use kvs_sim::Input;
-use kvs_sim::explore::verify;
 use kvs_sim::schedule::Schedule;
 use kvs_web::model::guide::{GuideEvent, GuidedPlayer, Suggestion};
 use kvs_web::model::route::PageRoute;

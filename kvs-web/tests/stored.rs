@@ -9,7 +9,7 @@ use kvs_lesson::workshop::WorkshopFile;
 use kvs_process::model::Outcome;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::time::Span;
-use kvs_sim::moves::Move;
+use kvs_search::moves::Move;
 use kvs_sim::{Input, Runner};
 use kvs_web::model::compare::Side;
 use kvs_web::model::scene_draft::SceneEdits;

@@ -4,10 +4,10 @@
 //! `openings` has a snapshot of the words. These tests check the same facts in the servers' data and the clients'
 //! history, without the narrator.
 
+use kvs_explain::contents;
 use kvs_player::Command;
 use kvs_process::model::Outcome;
 use kvs_process::time::Span;
-use kvs_sim::contents;
 use kvs_web::model::guide::Suggestion;
 use kvs_web::model::route::PageRoute;
 use kvs_web::model::zoo::PRESETS;

@@ -6,9 +6,9 @@ use kvs_lesson::work::{FoundRun, JobReport, SearchJob};
 use kvs_player::{Command, Player};
 use kvs_process::store::Guarantee;
 use kvs_process::time::{Span, Time};
+use kvs_search::explore::{first_violation, first_violation_of};
 use kvs_sim::Recording;
 use kvs_sim::check::{Judge, Judgment};
-use kvs_sim::explore::{first_violation, first_violation_of};
 use kvs_web::model::embed::with_options;
 
 use crate::library;

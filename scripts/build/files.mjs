@@ -70,7 +70,7 @@ function attacks() {
 
 /** Returns a JavaScript module with the Rust functions that the playground can show, from our crates and `crate`. */
 export function excerpts(crate) {
-  const folders = new Set(["kvs-process", "kvs-core", "book/code", crate].map((folder) => join(folder, "src")));
+  const folders = new Set(["crates/kvs-process", "kvs-core", "book/code", crate].map((folder) => join(folder, "src")));
   return run("cargo", "run", "--quiet", "--package=kvs-excerpts", "--target-dir=target/tools", ...folders);
 }
 

@@ -13,7 +13,7 @@ const COPIED = [
   "LICENSE-MIT",
   "LICENSE-APACHE",
   ...readdirSync(join(root, "kvs-web/package")).map((name) => `kvs-web/package/${name}`),
-  "kvs-sim/src/schedule/language.md",
+  "crates/kvs-sim/src/schedule/language.md",
   "book/src/reference/options.md",
 ];
 

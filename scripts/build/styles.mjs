@@ -20,7 +20,7 @@ export const styles = () =>
 
 /** Does what `kvs_lesson::poster::styles` does, so that readers don't have to download the text with the program. */
 function posterStyles() {
-  const pictures = read("kvs-draw/styles/stage.css") + read("kvs-draw/styles/figures.css");
+  const pictures = read("crates/kvs-draw/styles/stage.css") + read("crates/kvs-draw/styles/figures.css");
   const css = `.kvs-poster {${pictures.replaceAll(":host", "&")}} ${read("kvs-lesson/src/poster/poster.css")}`;
   // Some site generators minify inline styles with tools that don't know nested rules.
   return lightningcss.transform({ code: Buffer.from(css), minify: true, include: lightningcss.Features.Nesting }).code;
@@ -32,7 +32,7 @@ function posterStyles() {
  */
 export function withPlainColors(name) {
   const variables = rootVariables();
-  const withoutVariables = transform(name, read(`kvs-draw/styles/${name}`), {
+  const withoutVariables = transform(name, read(`crates/kvs-draw/styles/${name}`), {
     // Returning undefined keeps a rule, and an empty list removes it.
     Rule: (rule) => (appliesToPicture(rule) ? undefined : []),
     Variable({ name: { ident } }) {
@@ -49,7 +49,7 @@ export function withPlainColors(name) {
 /** Returns the CSS variables that stage.css defines on `:root`, by name. */
 function rootVariables() {
   const variables = new Map();
-  transform("stage.css", read("kvs-draw/styles/stage.css"), {
+  transform("stage.css", read("crates/kvs-draw/styles/stage.css"), {
     StyleSheet({ rules }) {
       const rootRule = rules.find(({ type, value }) => type === "style" && value.selectors[0][0].kind === "root");
       for (const { property, value: variable } of rootRule.value.declarations.declarations) {

@@ -14,15 +14,15 @@ mod simulation;
 use std::marker::PhantomData;
 use std::time::Duration;
 
+use kvs_explain::contents;
 use kvs_process::message::{Message, Notice};
 use kvs_process::status::ServerStatus;
 use kvs_process::store::guard::watch;
 use kvs_process::store::invariant::WorldEvent;
 use kvs_process::store::{Names, Node};
 use kvs_process::time::{Span, Time};
+use kvs_search::explore::{CheckTarget, RunCheck};
 use kvs_sim::check::{CheckedRun, RECOVERY_TIME, Violation, catching_up_time, count_distinct_states, have_caught_up};
-use kvs_sim::contents;
-use kvs_sim::explore::{CheckTarget, RunCheck};
 use kvs_sim::world::Observer;
 use kvs_sim::{Input, Links, Recording, Runner};
 

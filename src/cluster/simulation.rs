@@ -7,10 +7,10 @@
 use kvs_process::message::Call;
 use kvs_process::model::{KVSResponse, Outcome};
 use kvs_process::time::Time;
+use kvs_search::explore::{CheckTarget, Counterexample, RunCheck, replay_checked};
+use kvs_search::moves::ReportedRun;
+use kvs_search::search::{Search, check_determinism};
 use kvs_sim::check::Violation;
-use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, replay_checked};
-use kvs_sim::moves::ReportedRun;
-use kvs_sim::search::{Search, check_determinism};
 use kvs_sim::{Input, Operation};
 
 use super::{Cluster, with_watchdog};

@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 
 use kvs_process::store::guard::{warn, watch};
 use kvs_process::store::{Fault, Faults};
-use kvs_sim::explore::{CLIENTS_MIN, CheckTarget};
-use kvs_sim::search::{Limits, Search, SearchProgress, SearchVerdict, Shrinking};
+use kvs_search::explore::{CLIENTS_MIN, CheckTarget};
+use kvs_search::search::{Limits, Search, SearchProgress, SearchVerdict, Shrinking};
 
 use crate::erased_store::ErasedStore;
 use crate::{Error, Guarantee, Seed, Summary, Testable};

@@ -5,9 +5,9 @@
 
 use kvs_process::store::guard::catch;
 use kvs_process::time::{Span, Time};
-use kvs_sim::explore::{Counterexample, RandomRuns, Tally, replay_checked, stall_after};
-use kvs_sim::moves::{Play, ReportedRun};
-use kvs_sim::search::Search;
+use kvs_search::explore::{Counterexample, RandomRuns, Tally, replay_checked, stall_after};
+use kvs_search::moves::{Play, ReportedRun};
+use kvs_search::search::Search;
 use kvs_sim::{Recording, Runner};
 
 use super::report;

@@ -6,11 +6,12 @@
 use std::path::{Path, PathBuf};
 use std::{fmt, fs, io, thread};
 
+use kvs_explain::story::Story;
 use kvs_process::store::guard::catch;
-use kvs_sim::explore::Counterexample;
-use kvs_sim::moves::{Attack, ReportedRun};
-use kvs_sim::search::Search;
-use kvs_sim::story::{Report, Story};
+use kvs_search::Report;
+use kvs_search::explore::Counterexample;
+use kvs_search::moves::{Attack, ReportedRun};
+use kvs_search::search::Search;
 use kvs_sim::{Fate, Input};
 
 use super::saved_run;

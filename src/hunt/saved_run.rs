@@ -7,8 +7,8 @@ use std::iter::zip;
 
 use kvs_process::store::{ClusterConfig, OptionError};
 use kvs_process::time::Time;
+use kvs_search::moves::{Attack, ReportedRun};
 use kvs_sim::edit::PacedScript;
-use kvs_sim::moves::{Attack, ReportedRun};
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording, Runner, TraceHash};
 use serde::de::DeserializeOwned;

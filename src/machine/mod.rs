@@ -11,7 +11,7 @@ pub(crate) mod replicated;
 use kvs_process::data::fail;
 use kvs_process::model::{KVSOperation as Op, takes_operations};
 pub(crate) use kvs_process::model::{from_response, to_op};
-use kvs_sim::explore::specification;
+use kvs_search::explore::specification;
 
 use self::one_copy::OneCopyCheck;
 use crate::erased_store::ErasedStore;

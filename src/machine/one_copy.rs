@@ -13,8 +13,8 @@ use kvs_check::model::Model;
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, StateMachine};
 use kvs_process::store::guard::restart_time_limit;
+use kvs_search::explore::CustomCheck;
 use kvs_sim::check::Proof;
-use kvs_sim::explore::CustomCheck;
 use kvs_sim::{HistoryEvent, Runner};
 
 use crate::data::{decode, to_bytes};

@@ -68,8 +68,11 @@ fn no_modules_depend_on_each_other_in_a_cycle() {
 
 #[test]
 fn the_files_of_the_stage_and_of_the_rounds_form_no_cycle() {
-    for (name, module) in [("kvs-draw", "stage"), ("kvs-sim", "rounds")] {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(name).join("src");
+    for (name, module) in [("kvs-draw", "stage"), ("kvs-explain", "rounds")] {
+        let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
+            .join("crates")
+            .join(name)
+            .join("src");
         let mut krate = Crate::new(name, &folder);
         krate.read(&folder.join("lib.rs"));
 

@@ -14,7 +14,7 @@ const linesOf = (path) => sourceOf(path).split("\n");
 
 /** Returns the matches in the stores' production code, each as `path:line:text`. */
 function grep(pattern) {
-  const args = ["-rnE", pattern, "kvs-process/src", "kvs-core/src", "--exclude=test*", "--exclude-dir=tests"];
+  const args = ["-rnE", pattern, "crates/kvs-process/src", "kvs-core/src", "--exclude=test*", "--exclude-dir=tests"];
   return execFileSync("grep", args, { cwd: root, encoding: "utf8" }).trim().split("\n");
 }
 

@@ -9,7 +9,7 @@ extern crate alloc;
 #[allow(unreachable_pub, dead_code, reason = "it is public in its own crate")]
 #[rustfmt::skip] // It is formatted with the settings of the book.
 mod programs;
-#[path = "../../kvs-interpreter/src/switches.rs"]
+#[path = "../../crates/kvs-interpreter/src/switches.rs"]
 #[allow(unreachable_pub, reason = "it is public in its own crate")]
 mod switches;
 

@@ -3,8 +3,8 @@
 //! A listing is the code of a store as the book prints it. Readers can edit it, and an interpreter runs the result.
 
 use kvs_process::store::ClusterConfig;
+use kvs_search::explore::first_violation;
 use kvs_sim::Recording;
-use kvs_sim::explore::first_violation;
 use kvs_zoo::time::Time;
 
 use crate::{edited, line_in, line_of, panic_of, run};

@@ -13,9 +13,9 @@ use std::ops::Range;
 
 use kvs_interpreter::{PANIC, Program, listing};
 use kvs_process::store::ClusterConfig;
+use kvs_search::explore::{RandomRun, RandomRuns};
 use kvs_sim::TraceHash;
 use kvs_sim::check::Violation;
-use kvs_sim::explore::{RandomRun, RandomRuns};
 use kvs_zoo::catalog::Store;
 
 /// The bytes of a listing that a mutant replaces, and its text.

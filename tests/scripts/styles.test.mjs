@@ -17,7 +17,7 @@ for (const name of ["stage.css", "figures.css"]) {
   });
 
   test(`the committed ${name} is up to date`, () => {
-    const path = `kvs-draw/styles/plain/${name}`;
+    const path = `crates/kvs-draw/styles/plain/${name}`;
     if (process.env.KVS_BLESS) writeFileSync(join(root, path), generated);
 
     assert.equal(read(path), generated, `${path} is out of date: run KVS_BLESS=1 node tests/scripts/styles.test.mjs`);

@@ -1,5 +1,5 @@
-//! A recording gives the same run in WebAssembly as natively, where `kvs-sim/tests/determinism.rs` checks the same
-//! hashes.
+//! A recording gives the same run in WebAssembly as natively, where `crates/kvs-sim/tests/determinism.rs` checks the
+//! same hashes.
 
 use wasm_bindgen_test::wasm_bindgen_test;
 

@@ -3,10 +3,10 @@
 use kvs_process::options::OptionValue;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore::{CheckTarget, first_violation};
-use kvs_sim::moves::ReportedRun;
-use kvs_sim::search::{Search, SearchVerdict};
-use kvs_sim::story::Report;
+use kvs_search::Report;
+use kvs_search::explore::{CheckTarget, first_violation};
+use kvs_search::moves::ReportedRun;
+use kvs_search::search::{Search, SearchVerdict};
 use kvs_zoo::catalog::{self, Store};
 
 use crate::runs::{parse_schedule, runs_without};

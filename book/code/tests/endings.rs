@@ -3,8 +3,8 @@
 
 use kvs_lesson::puzzle::{Attempt, Hint, Puzzle, Turn};
 use kvs_process::random::{Choose, Stream, StreamPurpose};
+use kvs_search::moves::{Move, MoveInput};
 use kvs_sim::Fate;
-use kvs_sim::moves::{Move, MoveInput};
 use kvs_sim::schedule::Schedule;
 
 use crate::runs::parse_schedule;

@@ -1,8 +1,8 @@
 //! The search finds the bugs in a file that defines a lattice: a value that replicas merge.
 
 use kvs_lesson::author::load_store;
-use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{Search, SearchVerdict, Shrinking};
+use kvs_search::explore::CheckTarget;
+use kvs_search::search::{Search, SearchVerdict, Shrinking};
 use kvs_zoo::backend::Gossip;
 use kvs_zoo::prelude::*;
 

@@ -2,7 +2,7 @@
 //! committed entry can become the leader. The chapter prints the anchored code and the snapshots.
 
 use kvs_book::noraft::{stores, v0_4, v0_5};
-use kvs_sim::explore::{RandomRuns, verify};
+use kvs_search::explore::{RandomRuns, verify};
 use kvs_zoo::prelude::*;
 
 use crate::claims::assert_says;

@@ -4,7 +4,7 @@
 use kvs_book::paxos::{Rule, server, store};
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_process::options::SafetyRule;
-use kvs_sim::explore::{RandomRuns, first_violation};
+use kvs_search::explore::{RandomRuns, first_violation};
 use kvs_zoo::prelude::*;
 use kvs_zoo::values::KVStoreError;
 

@@ -1,6 +1,6 @@
 //! After random faults, each store of the book answers again, even without as many servers as it claims it can lose.
 
-use kvs_sim::explore::{RandomRun, RandomRuns, Tally};
+use kvs_search::explore::{RandomRun, RandomRuns, Tally};
 
 use crate::runs::parse_schedule;
 use crate::sweep::sweep;

@@ -4,7 +4,7 @@
 use kvs_book::raft::{Rule, SmallRaft, server, store};
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_process::options::SafetyRule;
-use kvs_sim::explore::RandomRuns;
+use kvs_search::explore::RandomRuns;
 use kvs_zoo::prelude::*;
 
 use crate::claims::assert_says;

@@ -1,6 +1,6 @@
 //! Helpers that run the book's stores, by a written schedule or at random.
 
-use kvs_sim::explore::{self, Counterexample, RandomRuns};
+use kvs_search::explore::{self, Counterexample, RandomRuns};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use kvs_zoo::catalog::Store;
 

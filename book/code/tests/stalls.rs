@@ -2,7 +2,7 @@
 
 mod raft;
 
-use kvs_sim::explore::{self, Counterexample, RandomRuns};
+use kvs_search::explore::{self, Counterexample, RandomRuns};
 use kvs_zoo::catalog::StoreInfo;
 use kvs_zoo::prelude::*;
 

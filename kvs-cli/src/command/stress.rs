@@ -10,8 +10,8 @@ use kvs_core::stores::versioned;
 use kvs_process::options::OptionKind;
 use kvs_process::random::Probability;
 use kvs_process::time::Span;
-use kvs_sim::explore::shrink;
-use kvs_sim::search::describe_setting;
+use kvs_search::explore::shrink;
+use kvs_search::search::describe_setting;
 use serde_json::{Value, json};
 
 use super::input;

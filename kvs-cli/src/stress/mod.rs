@@ -14,8 +14,8 @@ use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::{AnyProtocol, ClusterConfig, Guarantee, LinkOptions, OptionError};
 use kvs_process::time::{Span, Time};
+use kvs_search::explore::{Counterexample, first_violation_of};
 use kvs_sim::check::{CheckedRun, Judge, Proof};
-use kvs_sim::explore::{Counterexample, first_violation_of};
 use kvs_sim::{HistoryEvent, Input, Operation, Recording, Runner};
 
 /// The time after which a client counts a reply as lost. Requests and replies take at most 5 ms each.

@@ -121,7 +121,7 @@ fn serde_attributes(attributes: &[Attribute]) -> String {
 /// Returns the definitions in the crates of the built-in stores, by name.
 fn all_definitions(repository: &Path) -> Result<BTreeMap<String, Vec<Definition>>> {
     let mut files = read_tree(&repository.join("kvs-core/src"))?;
-    files.extend(read_tree(&repository.join("kvs-process/src"))?);
+    files.extend(read_tree(&repository.join("crates/kvs-process/src"))?);
     files.retain(|path, _| path.extension().is_some_and(|extension| extension == "rs"));
     files.retain(|path, _| !path.parent().is_some_and(|folder| folder.ends_with("tests")));
 

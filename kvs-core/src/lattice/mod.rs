@@ -17,7 +17,7 @@
 //! value, regardless of the order and number of deliveries. [`check_laws`](kvs_process::model::check_laws) tests a type
 //! against these three laws.
 //!
-//! A new lattice also needs a test in `kvs-sim/tests/guards/lattices/contract.rs`.
+//! A new lattice also needs a test in `crates/kvs-sim/tests/guards/lattices/contract.rs`.
 
 mod causal_wrapper;
 mod counter;

@@ -5,8 +5,8 @@
 
 use kvs_interpreter::Program;
 use kvs_process::store::ClusterConfig;
+use kvs_search::explore::{RandomRun, RandomRuns};
 use kvs_sim::Runner;
-use kvs_sim::explore::{RandomRun, RandomRuns};
 
 use crate::workbench::{Draft, Exercise};
 

@@ -7,7 +7,7 @@
 use std::iter::zip;
 
 use kvs_interpreter::{ERROR, PANIC};
-use kvs_sim::explore::first_violation;
+use kvs_search::explore::first_violation;
 use kvs_sim::schedule::{SceneHeader, Schedule, Statement, message_kinds, timer_names};
 
 use super::Mistake;

@@ -8,8 +8,8 @@ use std::rc::Rc;
 
 use kvs_draw::figure::why_empty;
 use kvs_player::Player;
+use kvs_search::explore::verify;
 use kvs_sim::Input;
-use kvs_sim::explore::verify;
 use kvs_sim::schedule::{Line, Statement, Task};
 
 use super::error::PlayError;

@@ -2,7 +2,7 @@
 //! inject faults and send requests.
 
 use kvs_process::store::Fault;
-use kvs_sim::search::Search;
+use kvs_search::search::Search;
 
 use crate::lab::failure::{LabFailure, ScriptResult};
 use crate::lab::run::{TestRun, put};

@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use kvs_sim::explore::Counterexample;
-use kvs_sim::story::Story;
+use kvs_search::explore::Counterexample;
 
 /// The result of a scripted test, or of one of its steps.
 pub(crate) type ScriptResult = Result<(), LabFailure>;
@@ -38,7 +37,7 @@ impl LabFailure {
 impl fmt::Display for LabFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Run(counterexample) => write!(f, "{}\n\nThe run:\n{}", self.reason(), Story::new(counterexample)),
+            Self::Run(counterexample) => write!(f, "{}\n\nThe run:\n{}", self.reason(), counterexample.story()),
             Self::Invalid(reason) => f.write_str(reason),
         }
     }

@@ -7,7 +7,7 @@
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::ClusterConfig;
 use kvs_process::store::guard::protect;
-use kvs_sim::search::{Limits, Search, SearchVerdict, Shrinking, Summary};
+use kvs_search::search::{Limits, Search, SearchVerdict, Shrinking, Summary};
 
 use crate::lab::failure::{LabFailure, ScriptResult};
 use crate::lab::setup::{SERVERS_MAX, TestSetup};

@@ -15,8 +15,8 @@ use kvs_process::status::ServerStatus;
 use kvs_process::store::Guarantee;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
+use kvs_search::explore::{CheckTarget, Counterexample, RunCheck};
 use kvs_sim::check::Violation;
-use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck};
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links, Pattern, Recording, Runner};
 

@@ -6,8 +6,8 @@
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{ClusterConfig, Guarantee, Survives};
 use kvs_process::time::Span;
-use kvs_sim::explore::{CLIENTS_MIN, CheckTarget};
-use kvs_sim::search::Search;
+use kvs_search::explore::{CLIENTS_MIN, CheckTarget};
+use kvs_search::search::Search;
 
 use crate::lab::failure::LabFailure;
 

@@ -4,11 +4,11 @@
 //! run, the status line points to the [`Culprit`]: the step in which the run went wrong.
 
 use kvs_draw::board::Board;
+use kvs_explain::story::{Culprit, StoryStep};
 use kvs_process::store::{Catalog, Figure, Names};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::SceneHeader;
-use kvs_sim::story::{Culprit, StoryStep};
 use kvs_sim::words::list;
 
 use crate::puzzle::{Attempt, Hint, Turn};

@@ -39,7 +39,7 @@ pub use diagram::RunDiagram;
 pub use experiment::{ExperimentAction, RuleExperiment, SearchState};
 pub use goals::GoalChecker;
 use kvs_player::order::OrderGame;
-use kvs_sim::moves::Move;
+use kvs_search::moves::Move;
 pub use panes::Pane;
 pub use texts::{TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
 

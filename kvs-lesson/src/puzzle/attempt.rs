@@ -8,12 +8,12 @@
 use std::rc::Rc;
 
 use kvs_draw::figure::{Offer, WaitingMessage};
+use kvs_explain::story::{Culprit, Story};
 use kvs_process::store::ClusterConfig;
+use kvs_search::moves::{MessageName, Move, MoveInput, Play};
 use kvs_sim::Fate;
 use kvs_sim::check::Property;
-use kvs_sim::moves::{MessageName, Move, MoveInput, Play};
 use kvs_sim::schedule::Statement;
-use kvs_sim::story::{Culprit, Story};
 
 use super::{Hint, Puzzle};
 
@@ -90,7 +90,7 @@ impl Attempt {
         let play = puzzle.start(&puzzle.config);
         // Start with an empty run. `replay` then adds the moves that lead to the starting position.
         let mut attempt = Self {
-            story: Story::from_moves(&play, 0),
+            story: play.story(0),
             shown: play.clone(),
             play,
             puzzle,
@@ -329,9 +329,9 @@ impl Attempt {
     }
 
     fn build_story(&self) -> Story {
-        let story = Story::from_moves(&self.play, self.setup_len);
+        let story = self.play.story(self.setup_len);
 
-        // `Story::from_moves` only checks the guarantees that the store claims. If the reader has won by breaking some
+        // `Play::story` only checks the guarantees that the store claims. If the reader has won by breaking some
         // other guarantee, it sees no failure and blames no step. In that case, rebuild the story with an explicit time
         // of failure.
         let broken = self.puzzle.task.goals.iter().find_map(|goal| match *goal {
@@ -343,7 +343,7 @@ impl Attempt {
             && story.culprit.is_none()
         {
             let failure = (self.play.runner().now(), property);
-            return Story::from_checked_moves(&self.play, self.setup_len, Some(failure));
+            return self.play.story_with_failure(self.setup_len, Some(failure));
         }
         story
     }

@@ -7,8 +7,8 @@ use kvs_draw::board::Board;
 use kvs_draw::figure::{Controls, MoveOptions};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
+use kvs_search::moves::MoveInput;
 use kvs_sim::Fate;
-use kvs_sim::moves::MoveInput;
 
 use super::{Attempt, Hint, Puzzle, Turn};
 

@@ -4,8 +4,8 @@
 //! author can spare the reader those moves with a line such as `finish Alice: get seat`. As soon as that request would
 //! win, the puzzle sends it and delivers the resulting messages. These automatic moves are the *ending*.
 
+use kvs_search::moves::{Move, MoveInput, Play};
 use kvs_sim::Fate;
-use kvs_sim::moves::{Move, MoveInput, Play};
 
 use super::Puzzle;
 use super::offers::button_offer;

@@ -3,8 +3,8 @@
 //! An attack that a search has found has no author who could list the allowed moves. So the buttons are derived from
 //! the timers and the requests that the attack itself uses.
 
+use kvs_search::moves::{MoveInput, Play};
 use kvs_sim::Input;
-use kvs_sim::moves::{MoveInput, Play};
 use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, Task, TimerButton};
 
 use super::Puzzle;

@@ -5,8 +5,8 @@
 //! example by electing another leader, so each suffix is also tried with the servers permuted.
 
 use kvs_process::process::NodeId;
+use kvs_search::moves::{MoveInput, Play};
 use kvs_sim::Input;
-use kvs_sim::moves::{MoveInput, Play};
 
 use super::Puzzle;
 

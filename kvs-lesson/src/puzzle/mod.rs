@@ -17,8 +17,8 @@ mod offers;
 pub use attempt::{Attempt, Turn};
 pub use hint::Hint;
 use kvs_process::store::{ClusterConfig, Names};
-use kvs_sim::explore::{RunCheck, replay_checked};
-use kvs_sim::moves::{Move, MoveInput, Play};
+use kvs_search::explore::{RunCheck, replay_checked};
+use kvs_search::moves::{Move, MoveInput, Play};
 use kvs_sim::schedule::{
     Interpreter, LineError, LineProblem, RunLimits, RunState, SceneHeader, Schedule, Statement, Task,
 };

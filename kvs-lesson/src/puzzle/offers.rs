@@ -7,7 +7,7 @@ use kvs_draw::figure::{Offer, WaitingMessage};
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
-use kvs_sim::moves::{MessageInfo, MessageName, MoveInput, Play};
+use kvs_search::moves::{MessageInfo, MessageName, MoveInput, Play};
 use kvs_sim::schedule::{AllowedMove, SceneButton, Statement, TimerButton};
 use kvs_sim::world::Envelope;
 use kvs_sim::{Fate, Input};

@@ -9,8 +9,8 @@ use std::mem;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
+use kvs_search::explore::missing_violation;
 use kvs_sim::check::play_lines;
-use kvs_sim::explore::missing_violation;
 use kvs_sim::schedule::{
     Control, LineError, QuizAnswer, RunLimits, SceneHeader, Schedule, ScheduleOutcome, Statement, Task,
 };

@@ -4,7 +4,7 @@
 //! next batch. The worker whose results complete the search gets one more job, which is to give the verdict.
 
 use kvs_process::store::Catalog;
-use kvs_sim::search::{Driver, SeedResult};
+use kvs_search::search::{Driver, SeedResult};
 
 use super::{Job, SearchJob};
 use crate::workbench::{LabTest, Submission, TaskError};

@@ -4,17 +4,17 @@
 //! moves, such as delivering a message or firing a timer, it includes those as a [`FoundAttack`], which the reader can
 //! open as a puzzle.
 
+use kvs_explain::story::{Culprit, Story, StoryStep};
 use kvs_player::violations;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, Guarantee};
 use kvs_process::time::{Span, Time};
+use kvs_search::explore::{Counterexample, with_readable_data};
+use kvs_search::moves::{Attack, Play, reduce, with_scene_requests};
 use kvs_sim::Recording;
 use kvs_sim::check::AnomalyKind;
-use kvs_sim::explore::{Counterexample, with_readable_data};
-use kvs_sim::moves::{Attack, Play, reduce, with_scene_requests};
 use kvs_sim::schedule::{SceneHeader, Statement};
-use kvs_sim::story::{Culprit, Story, StoryStep};
 use serde::{Deserialize, Serialize};
 
 use crate::puzzle::Puzzle;
@@ -61,7 +61,7 @@ impl FoundRun {
             at,
             ..
         } = &counterexample;
-        let Story { steps, culprit, .. } = Story::new(&counterexample);
+        let Story { steps, culprit, .. } = counterexample.story();
         let headline = match &attack {
             Some((_, reduced)) => reduced.outcome(),
             None => counterexample.outcome(),

@@ -8,7 +8,7 @@ mod dispatcher;
 mod found;
 mod search;
 
-use kvs_sim::search::{Driver, SeedBatch, SeedResult};
+use kvs_search::search::{Driver, SeedBatch, SeedResult};
 use serde::{Deserialize, Serialize};
 
 pub use self::dispatcher::Dispatcher;

@@ -8,9 +8,9 @@ use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Fault, Guarantee};
 use kvs_process::time::Time;
+use kvs_search::explore::Counterexample;
+use kvs_search::search::{Driver, Search, SearchProgress, SearchVerdict, SeedBatch, Shrinking, Summary};
 use kvs_sim::Recording;
-use kvs_sim::explore::Counterexample;
-use kvs_sim::search::{Driver, Search, SearchProgress, SearchVerdict, SeedBatch, Shrinking, Summary};
 use serde::{Deserialize, Serialize};
 
 use super::{FoundRun, JobReport};

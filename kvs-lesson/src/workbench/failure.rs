@@ -8,10 +8,10 @@
 use kvs_interpreter::{DIFFERENCE, ERROR, Error, PANIC, Program};
 use kvs_process::status::StorageRef;
 use kvs_process::time::{Span, Time};
+use kvs_search::explore::{Counterexample, Tally, first_violation, stall_after};
+use kvs_search::moves::Play;
 use kvs_sim::Runner;
 use kvs_sim::check::Property;
-use kvs_sim::explore::{Counterexample, Tally, first_violation, stall_after};
-use kvs_sim::moves::Play;
 
 use super::steps::with_program;
 use crate::lattice_store::error_in;

@@ -5,7 +5,7 @@
 //! only set up, so that the main thread can spread its runs over several workers.
 
 use kvs_process::store::Names;
-use kvs_sim::search::{Search, Shrinking};
+use kvs_search::search::{Search, Shrinking};
 use serde::{Deserialize, Serialize};
 
 use super::failure::FailingRun;

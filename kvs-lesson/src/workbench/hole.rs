@@ -17,10 +17,10 @@ use std::rc::Rc;
 
 use kvs_interpreter::Program;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore::{Counterexample, Style, Tally, stall_after, with_readable_data};
-use kvs_sim::moves::Move;
+use kvs_search::explore::{Counterexample, Style, Tally, stall_after, with_readable_data};
+use kvs_search::moves::Move;
+use kvs_search::search::SearchVerdict;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::search::SearchVerdict;
 use kvs_sim::world::Moment;
 use kvs_sim::{Input, Recording};
 

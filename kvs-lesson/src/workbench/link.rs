@@ -4,7 +4,7 @@
 //! fragment ends with `answer=SCENE.DATA`, where `SCENE` is the scene's name and `DATA` an encoded [`AnswerLink`].
 //! `kvs-web/embed/element.js` reads the beginning of the name, too, to scroll to the scene.
 
-use kvs_sim::moves::Move;
+use kvs_search::moves::Move;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 

@@ -34,8 +34,9 @@
 //!   other holes of the file, on both sides of the comparison. To find the answer that causes a failure, it repeats the
 //!   run with fewer of them.
 //! - **Lattices.** `lattice_store.rs` runs the reader's type on the real gossip protocol, and
-//!   `kvs-sim/src/explore/crdt.rs` checks it like a compiled type. The laws are in `kvs-process/src/model/laws.rs`. In
-//!   a scene, `workbench/lattice` first tries all short runs of updates and merges, because its figure can show those.
+//!   `crates/kvs-search/src/explore/crdt.rs` checks it like a compiled type. The laws are in
+//!   `crates/kvs-process/src/model/laws.rs`. In a scene, `workbench/lattice` first tries all short runs of updates and
+//!   merges, because its figure can show those.
 //! - **An author's own file** has no compiled version. `kvs_interpreter::load` also interprets its `server` and its
 //!   `status`, and runs its `#[test]` functions. `author` loads the files that a scene names, and adds them to the
 //!   catalog. `tests/listings` compares such interpreted files with the code that rustc makes of them.

@@ -10,11 +10,11 @@
 use std::ops::RangeInclusive;
 
 use kvs_draw::figure::{CursorStop, format_duration};
+use kvs_explain::story::StoryStep;
 use kvs_interpreter::{Aspect, Difference, Error, LineValues, PANIC};
 use kvs_process::store::{EncodedConfig, Names};
 use kvs_process::time::{Span, Time};
-use kvs_sim::explore::Counterexample;
-use kvs_sim::story::{Story, StoryStep};
+use kvs_search::explore::Counterexample;
 use serde::{Deserialize, Serialize};
 
 use super::failure::FailingRun;
@@ -120,8 +120,8 @@ impl<'a> RunTracer<'a> {
         let names = Names::new(&counterexample.recording.config);
         let mistake = failure.blame_step(recorded, &names, tester);
         let story = match play {
-            Some(play) => Story::from_moves(play, 0),
-            None => Story::new(counterexample),
+            Some(play) => play.story(0),
+            None => counterexample.story(),
         };
         let story = story.instants();
         let story_times = story

@@ -7,9 +7,9 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
+use kvs_search::explore::{RunCheck, replay_checked};
+use kvs_search::moves::{Move, MoveInput, Play, needed_moves};
 use kvs_sim::edit::renumbered;
-use kvs_sim::explore::{RunCheck, replay_checked};
-use kvs_sim::moves::{Move, MoveInput, Play, needed_moves};
 use kvs_sim::{Input, Recording};
 
 use super::failure::FailingRun;

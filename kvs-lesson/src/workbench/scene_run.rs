@@ -8,9 +8,9 @@ use kvs_interpreter::Program;
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
+use kvs_search::explore::first_violation;
+use kvs_search::moves::{Move, Play};
 use kvs_sim::edit::with_options;
-use kvs_sim::explore::first_violation;
-use kvs_sim::moves::{Move, Play};
 
 use super::exercise::with_all_rules;
 use super::failure::{FailingRun, is_from_interpreter};

@@ -3,15 +3,15 @@
 //! Two tools do the work. [`shrink`] removes requests and faults from a *timed* run, in which messages have latencies.
 //! [`reduce`] turns such a run into a few *moves*, such as "deliver this message" or "fire that timer". Moves are
 //! easier to follow, but can't show a failure that depends on durations. The reader is waiting for the result, so
-//! shrinking has a budget, which is counted in [simulated steps](kvs_sim::explore::ShrinkProgress::steps).
+//! shrinking has a budget, which is counted in [simulated steps](kvs_search::explore::ShrinkProgress::steps).
 
 use kvs_interpreter::{ERROR, PANIC};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
+use kvs_search::explore::{Counterexample, RunCheck, replay_checked, shrink, with_readable_data};
+use kvs_search::moves::{Play, needed_moves, reduce, with_scene_requests};
 use kvs_sim::check::Property;
-use kvs_sim::explore::{Counterexample, RunCheck, replay_checked, shrink, with_readable_data};
-use kvs_sim::moves::{Play, needed_moves, reduce, with_scene_requests};
 use kvs_sim::{Input, Recording};
 
 use super::failure::{FailingRun, is_from_interpreter};

@@ -4,11 +4,12 @@
 //! collects the new records after each event.
 
 use kvs_draw::figure::CursorStop;
+use kvs_explain::describe;
 use kvs_interpreter::{Program, StepId, StepRecord, last_step};
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
 use kvs_process::time::Time;
-use kvs_sim::{Recording, Runner, Trace, TraceEntry, TraceEvent, describe};
+use kvs_sim::{Recording, Runner, Trace, TraceEntry, TraceEvent};
 use serde::{Deserialize, Serialize};
 
 use super::Tester;

@@ -5,9 +5,9 @@
 //! execute it.
 
 use kvs_interpreter::{Completion, Error, LatticeListing, Listing};
-use kvs_sim::moves::Move;
+use kvs_search::moves::Move;
+use kvs_search::search::Driver;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::search::Driver;
 use serde::{Deserialize, Serialize};
 
 use super::lattice::{Help, LatticeModel, LatticeMove, LatticeVerdict, LatticeView};

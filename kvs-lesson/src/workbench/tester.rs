@@ -8,8 +8,8 @@ use std::rc::Rc;
 
 use kvs_interpreter::{Error, LatticeListing, Program};
 use kvs_process::store::{ClusterConfig, StoreInfo};
-use kvs_sim::explore::{CheckTarget, WorkLimit};
-use kvs_sim::search::{Search, Shrinking};
+use kvs_search::explore::{CheckTarget, WorkLimit};
+use kvs_search::search::{Search, Shrinking};
 use xxhash_rust::xxh64::xxh64;
 
 use super::lattice::LatticeModel;

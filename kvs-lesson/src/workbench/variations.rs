@@ -16,8 +16,8 @@ use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::store::{ClusterConfig, Fault};
+use kvs_search::moves::{Play, variation};
 use kvs_sim::ManualNetwork;
-use kvs_sim::moves::{Play, variation};
 
 use super::budget::WorkBudget;
 use super::exercise::with_all_rules;

@@ -11,7 +11,7 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Key, OperationKind, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream};
-use kvs_sim::moves::{MessageName, Move, MoveInput, Play};
+use kvs_search::moves::{MessageName, Move, MoveInput, Play};
 use kvs_sim::{Fate, Input};
 
 /// How many moves a walk tries. Some of them are impossible, such as a delivery while no message waits.

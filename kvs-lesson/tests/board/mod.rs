@@ -8,8 +8,8 @@ mod picture;
 use kvs_draw::figure::Drawing;
 use kvs_lesson::puzzle::{Attempt, Puzzle, Turn};
 use kvs_process::random::{Choose, Stream, StreamPurpose};
+use kvs_search::moves::MoveInput;
 use kvs_sim::Fate;
-use kvs_sim::moves::MoveInput;
 
 use crate::support::parse_schedule;
 

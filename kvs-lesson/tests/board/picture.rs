@@ -11,7 +11,7 @@ use kvs_draw::markup::Element;
 use kvs_lesson::puzzle::{Attempt, Puzzle};
 use kvs_lesson::scene::Scene;
 use kvs_process::process::NodeId;
-use kvs_sim::moves::MoveInput;
+use kvs_search::moves::MoveInput;
 
 use super::{RandomMove, begin, random_moves, still};
 use crate::drawing::{attribute, misfits_in, parts};

@@ -6,13 +6,12 @@
 //! run instead, and the reader gets a link to the result.
 
 use kvs_draw::stage::AnomalyHighlight;
+use kvs_explain::anomaly::{Explanation, HopRole};
 use kvs_lesson::share;
 use kvs_player::Player;
 use kvs_process::time::Time;
-use kvs_sim::check::explain::{Explanation, HopRole};
+use kvs_search::explore::{Counterexample, search_after_fix, shrink_anomaly};
 use kvs_sim::check::{Anomaly, AnomalyKind};
-use kvs_sim::explore::{Counterexample, search_after_fix, shrink_anomaly};
-use kvs_sim::story::Story;
 use kvs_sim::{HistoryEvent, Input, Runner};
 use serde::{Deserialize, Serialize};
 
@@ -206,7 +205,7 @@ impl RunWithFix {
 fn describe_steps(counterexample: &Counterexample) -> Option<Vec<ExplainedStep>> {
     let mut runner = Runner::new(counterexample.recording.clone(), &mut ());
     let mut steps = Vec::new();
-    for step in Story::if_short(counterexample)?.steps {
+    for step in counterexample.short_story()?.steps {
         let evidence = collect_evidence(&mut runner, step.progress);
         steps.push(ExplainedStep {
             text: step.text,

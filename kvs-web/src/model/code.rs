@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use kvs_draw::figure::is_redundant_mark;
+use kvs_explain::describe;
 use kvs_lesson::playthrough::Playthrough;
 use kvs_lesson::scene::Scene;
 use kvs_player::Player;
@@ -16,7 +17,7 @@ use kvs_process::process::{NodeId, SourceLine};
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
 use kvs_sim::schedule::CodeChoice;
-use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent, describe};
+use kvs_sim::{Replay, Trace, TraceEntry, TraceEvent};
 
 use super::guide::GuidedPlayer;
 use super::transcript::without_markup;

@@ -3,11 +3,11 @@
 //! A comparison uses this for its two sides, and the zoo for a store before and after a part is swapped.
 
 use kvs_draw::figure::format_duration;
+use kvs_explain::consequence::Consequence;
 use kvs_player::{Ending, Lesson};
 use kvs_process::model::{KVSResponse, Outcome, Value};
 use kvs_process::store::{Catalog, ClusterConfig};
 use kvs_process::time::Span;
-use kvs_sim::consequence::Consequence;
 use kvs_sim::words::list;
 
 use super::zoo::parts::StoreType;

@@ -3,12 +3,13 @@
 //! The log panel and the text export show all entries that pass a [`Filter`]. The [`Announcer`] gives screen readers
 //! only the latest key events, at a pace that can be spoken.
 
+use kvs_explain::describe;
 pub use kvs_lesson::emphasis::without_markup;
 use kvs_lesson::words::sentence;
 use kvs_player::Player;
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::Time;
-use kvs_sim::{TraceEntry, TraceEvent, describe};
+use kvs_sim::{TraceEntry, TraceEvent};
 
 /// Selects which trace entries the log shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,11 +1,11 @@
 //! The page explains an anomaly at once in a preliminary way, and a web worker then completes the explanation. Here, C1
 //! writes `x` at R1, which is cut off, and then misses that write at R2.
 
+use kvs_explain::anomaly::HopRole;
 use kvs_lesson::share;
 use kvs_player::{Command, Player, violations};
 use kvs_process::time::Span;
 use kvs_sim::check::Anomaly;
-use kvs_sim::check::explain::HopRole;
 use kvs_web::model::anomaly::AnomalyExplanation;
 use kvs_web::model::work::{ExplainJob, WorkerReport};
 

@@ -9,7 +9,7 @@ use self::fuzzer::fuzz;
 fn damaged_schedules_are_rejected_or_usable() {
     for folder in [
         "tests/damaged_input/samples/schedule",
-        "../kvs-sim/tests/schedules",
+        "../crates/kvs-sim/tests/schedules",
         "../book/src/scenes",
     ] {
         fuzz(folder, properties::schedule_survives_printing);

@@ -28,7 +28,7 @@ fn reopened(author: &Author, earlier: &SceneDraft) -> SceneDraft {
 /// Returns each caption with the keyword or the request that its step begins with.
 fn captions(draft: &SceneDraft) -> Vec<(String, String)> {
     let names = draft.storyboard.names();
-    let describe = |step: &kvs_sim::storyboard::StoryboardStep| {
+    let describe = |step: &kvs_sim::schedule::storyboard::StoryboardStep| {
         let action = (!step.inputs.is_empty()).then(|| step.statements[0].text(&names));
         let action = action.unwrap_or_default().split(' ').take(3).collect();
         (action, step.caption.clone())

@@ -1,12 +1,12 @@
 //! A story ends with its consequence and its cause, and the consequence is true.
 
+use kvs_explain::consequence::{ConfirmedWrite, Consequence, ReplicaGroup};
 use kvs_player::Command;
 use kvs_process::model::{KVSOperation, Outcome, Value};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::store::Guarantee;
 use kvs_process::time::Span;
-use kvs_sim::consequence::{ConfirmedWrite, Consequence, ReplicaGroup};
 use kvs_sim::world::World;
 use kvs_sim::{Input, Links, Operation, Runner};
 

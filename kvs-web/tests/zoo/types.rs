@@ -6,7 +6,7 @@ mod menus;
 use kvs_player::Command;
 use kvs_process::model::Outcome;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::search::{Search, SearchVerdict, Shrinking};
+use kvs_search::search::{Search, SearchVerdict, Shrinking};
 use kvs_sim::{Input, Operation, OperationEnd};
 use kvs_web::model::zoo::PRESETS;
 use kvs_web::model::zoo::parts::{StoreType, replicas_max};

@@ -1,7 +1,7 @@
 //! Cuts out of the stores what the page can show of them: the functions that have a context, and the lines at which
 //! safety options have their effect. Prints them as a JavaScript module, which `kvs-web/code/sources.js` imports.
 //!
-//! Runs in the top folder of the repository. The arguments are the folders to read: `kvs-process/src`,
+//! Runs in the top folder of the repository. The arguments are the folders to read: `crates/kvs-process/src`,
 //! `kvs-core/src`, and those of more stores, of which all functions are kept.
 
 mod source;
@@ -48,7 +48,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     for Source { path, functions, .. } in &sources {
         println!("{path:?}: [");
         // A scene can list any function of its store.
-        let is_whole = !path.starts_with("kvs-core") && !path.starts_with("kvs-process");
+        let is_whole = !path.starts_with("kvs-core") && !path.starts_with("crates/kvs-process");
         for Function {
             name,
             first,
@@ -96,7 +96,7 @@ fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<
         // The catalog reads options only to describe a store, or to set it up.
         let is_catalog = path
             .parent()
-            .is_some_and(|folder| folder == Path::new("kvs-process/src/store"))
+            .is_some_and(|folder| folder == Path::new("crates/kvs-process/src/store"))
             || path.ends_with("server/build.rs")
             || path.ends_with("store.rs");
         for function in functions {
@@ -123,7 +123,7 @@ fn places_of<'a>(rule: &Rule, declared_in: &Path, sources: &'a [Source]) -> Vec<
 
 /// Returns how near a file is to the one that declares an option. Higher is nearer.
 fn closeness(path: &Path, declared_in: &Path) -> usize {
-    if declared_in.starts_with("kvs-process/src/store/component") {
+    if declared_in.starts_with("crates/kvs-process/src/store/component") {
         // The code of a shared component is in another crate, in a module with the same name.
         return usize::from(
             path.iter()

@@ -9,7 +9,7 @@ mod safety;
 use std::cell::Cell;
 
 use kvs_process::store::{ClusterConfig, Faults};
-use kvs_sim::explore::RandomRuns;
+use kvs_search::explore::RandomRuns;
 use kvs_zoo::prelude::*;
 use kvs_zoo::status::ServerStatus;
 

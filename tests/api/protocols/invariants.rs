@@ -1,7 +1,7 @@
 //! A user's own invariants over the states of all servers.
 
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore;
+use kvs_search::explore;
 use kvs_zoo::prelude::*;
 
 use super::{Central, RIGHT, TWO_LEADERS};

@@ -3,7 +3,7 @@
 //! In the protocol `Central`, S1 executes all commands, so nothing works without S1.
 
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore;
+use kvs_search::explore;
 use kvs_zoo::Hunt;
 use kvs_zoo::backend::Raft;
 use kvs_zoo::prelude::*;
@@ -90,7 +90,7 @@ fn stall_shrinks_to_a_short_run_that_keeps_its_times() {
 
     assert_eq!(stall.violation.name(), "Progress");
     assert_eq!(stall.recording.inputs().len(), 2);
-    let without_times = kvs_sim::moves::reduce(&stall);
+    let without_times = kvs_search::moves::reduce(&stall);
     assert!(
         without_times.is_none(),
         "a run in which time stands still can't show a stall"

@@ -3,8 +3,8 @@
 use kvs_process::disk::FileDamage;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Keyless};
+use kvs_search::moves::{Attack, MoveInput};
 use kvs_sim::edit::PacedScript;
-use kvs_sim::moves::{Attack, MoveInput};
 use kvs_sim::schedule::Statement;
 use kvs_sim::{Fate, Input, Links};
 use kvs_zoo::backend::Gossip;

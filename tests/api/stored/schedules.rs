@@ -32,7 +32,7 @@ fn schedules_are_read_and_printed_as_their_version_demands() {
 fn samples_have_each_keyword_of_the_reference() {
     let samples = SCHEDULES.map(|name| current_sample(&format!("{name}.kvs"))).concat();
     let sampled: BTreeSet<&str> = samples.lines().filter_map(keyword).collect();
-    let reference = include_str!("../../../kvs-sim/src/schedule/language.md").replace("\\|", "|");
+    let reference = include_str!("../../../crates/kvs-sim/src/schedule/language.md").replace("\\|", "|");
 
     let first_cells = reference
         .lines()

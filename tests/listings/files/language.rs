@@ -1,8 +1,8 @@
 //! The interpreter runs a store that is written in everyday Rust, as `student.rs` is.
 
 use kvs_interpreter::load;
-use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{Search, SearchVerdict};
+use kvs_search::explore::CheckTarget;
+use kvs_search::search::{Search, SearchVerdict};
 
 use super::STUDENT;
 use crate::{assert_same, run};

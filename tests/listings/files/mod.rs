@@ -15,8 +15,8 @@ mod pictures;
 
 use kvs_interpreter::load;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{Search, SearchVerdict, Shrinking};
+use kvs_search::explore::CheckTarget;
+use kvs_search::search::{Search, SearchVerdict, Shrinking};
 use kvs_zoo::catalog::StoreInfo;
 
 const BACKUP: &str = include_str!("backup.rs");

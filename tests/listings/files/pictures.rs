@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use kvs_interpreter::load;
 use kvs_process::message::{Label, Message};
 use kvs_process::store::ClusterConfig;
+use kvs_search::explore::{RandomRun, RandomRuns};
 use kvs_sim::Runner;
-use kvs_sim::explore::{RandomRun, RandomRuns};
 use kvs_sim::world::World;
 use kvs_zoo::NodeId;
 

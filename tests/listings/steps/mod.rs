@@ -8,8 +8,8 @@ use std::ops::Range;
 
 use kvs_interpreter::{Aspect, Program, StepRecord, last_step, listing};
 use kvs_process::store::{ClusterConfig, Names};
+use kvs_search::explore::RandomRun;
 use kvs_sim::check::Violation;
-use kvs_sim::explore::RandomRun;
 use kvs_zoo::prelude::NodeId;
 
 use crate::runs_with_invariants;

@@ -3,7 +3,7 @@
 use kvs_draw::figure::{FigureOptions, draw};
 use kvs_player::Player;
 use kvs_process::store::Figure;
-use kvs_sim::story::Report;
+use kvs_search::Report;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::start::Start;
 use kvs_zoo::NodeId;

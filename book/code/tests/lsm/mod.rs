@@ -5,7 +5,7 @@ mod disk;
 
 use kvs_book::lsm::{Rule, server};
 use kvs_process::options::SafetyRule;
-use kvs_sim::explore::{self, verify};
+use kvs_search::explore::{self, verify};
 use kvs_zoo::prelude::*;
 
 use crate::runs::parse_schedule;

@@ -1,7 +1,7 @@
 //! Compare-and-set on the book's single server: a write that takes effect only if the key has an expected value.
 
 use kvs_book::one_server::{OneServer, server_with_cas, store, store_with_cas};
-use kvs_sim::explore::RandomRuns;
+use kvs_search::explore::RandomRuns;
 use kvs_sim::{History, Operation};
 use kvs_zoo::catalog::Store;
 use kvs_zoo::prelude::*;

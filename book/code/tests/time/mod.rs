@@ -6,7 +6,7 @@
 mod siblings;
 
 use kvs_book::time::{server, store};
-use kvs_sim::explore::RandomRuns;
+use kvs_search::explore::RandomRuns;
 use kvs_zoo::prelude::*;
 
 use crate::claims::{assert_says, failing_run};

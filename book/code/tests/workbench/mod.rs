@@ -20,7 +20,7 @@ use kvs_interpreter::Difference;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::work::{Job, JobReport, SearchJob};
 use kvs_lesson::workbench::{Answer, Chapter, TaskReply, TestVerdict, TracedRun, TracedStep, Workbench, WorkerTask};
-use kvs_sim::moves::Move;
+use kvs_search::moves::Move;
 
 use crate::scenes::{attacks_on, parse_scene, text_of};
 

@@ -6,10 +6,10 @@
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Claim, ClusterConfig, Fault};
-use kvs_sim::explore::Counterexample;
-use kvs_sim::explore::exhaustive::{Bounds, Exploration, explore};
-use kvs_sim::moves::ReportedRun;
-use kvs_sim::search::describe_setting;
+use kvs_search::explore::Counterexample;
+use kvs_search::explore::exhaustive::{Bounds, Exploration, explore};
+use kvs_search::moves::ReportedRun;
+use kvs_search::search::describe_setting;
 use serde_json::json;
 
 use super::HuntResult;

@@ -14,11 +14,11 @@ use kvs_lesson::library::Library;
 use kvs_process::message::Call;
 use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::explore::CheckTarget;
-use kvs_sim::moves::ReportedRun;
+use kvs_search::Report;
+use kvs_search::explore::CheckTarget;
+use kvs_search::moves::ReportedRun;
+use kvs_search::search::{Search, Shrinking};
 use kvs_sim::schedule::{Schedule, Statement};
-use kvs_sim::search::{Search, Shrinking};
-use kvs_sim::story::Report;
 use serde_json::{Value, json};
 
 use self::exhaustive::ExhaustiveOptions;

@@ -11,8 +11,8 @@ use clap::value_parser;
 use kvs_lesson::library::Library;
 use kvs_process::message::Traffic;
 use kvs_process::store::{ClusterConfig, Fault, Faults, Guarantee};
-use kvs_sim::explore::RequestMix;
-use kvs_sim::search::{Limits, Search, SearchProgress, SearchVerdict, Summary, parse_time};
+use kvs_search::explore::RequestMix;
+use kvs_search::search::{Limits, Search, SearchProgress, SearchVerdict, Summary, parse_time};
 use serde_json::json;
 
 use super::HuntResult;

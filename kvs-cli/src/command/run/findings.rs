@@ -5,14 +5,14 @@
 //! [`RunFinding`] is part of the output of `--json`.
 
 use kvs_check::Budget;
+use kvs_explain::anomaly::Experiment;
 use kvs_lesson::library::Library;
 use kvs_process::time::Time;
+use kvs_search::Report;
+use kvs_search::explore::{CheckTarget, Counterexample, RunCheck, replay_checked, shrink_anomaly};
 use kvs_sim::Runner;
-use kvs_sim::check::explain::Experiment;
 use kvs_sim::check::{Anomaly, LiveCheck};
-use kvs_sim::explore::{CheckTarget, Counterexample, RunCheck, replay_checked, shrink_anomaly};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
-use kvs_sim::story::Report;
 use serde::Serialize;
 
 use super::describe_store;

@@ -8,16 +8,17 @@ mod findings;
 use std::path::Path;
 
 use clap::ValueEnum;
+use kvs_explain::story;
 use kvs_lesson::author::check_verdicts;
 use kvs_lesson::library::Library;
 use kvs_process::data::quotes::quoted;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
+use kvs_search::explore::verify;
 use kvs_sim::check::play;
-use kvs_sim::explore::verify;
+use kvs_sim::export;
 use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
 use kvs_sim::words::counted;
-use kvs_sim::{export, story};
 use serde::Serialize;
 use serde_json::json;
 

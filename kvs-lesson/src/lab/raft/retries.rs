@@ -4,7 +4,7 @@
 //! copies of `put x=1`, and checks that `x` is still 2 at the end.
 
 use kvs_process::model::{KVSResponse, Value};
-use kvs_sim::search::Search;
+use kvs_search::search::Search;
 
 use crate::lab::common::random_crashes;
 use crate::lab::failure::{LabFailure, ScriptResult};

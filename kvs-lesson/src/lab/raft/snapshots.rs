@@ -6,7 +6,7 @@
 //! [`TestRun`] checks the consensus invariants after each step, so a script can fail even where it has no assertion.
 //! Rule numbers refer to the book's section "Raft on one page".
 
-use kvs_sim::search::Search;
+use kvs_search::search::Search;
 
 use super::retries::{late_retry, random_retries};
 use crate::lab::failure::{LabFailure, ScriptResult};

@@ -5,9 +5,9 @@
 
 use kvs_process::model::Law;
 use kvs_process::store::{ClusterConfig, Fault, StoreInfo};
-use kvs_sim::explore::{CheckTarget, Counterexample, Style, Tally};
+use kvs_search::explore::{CheckTarget, Counterexample, Style, Tally};
+use kvs_search::search::Search;
 use kvs_sim::schedule::LatticeCheck;
-use kvs_sim::search::Search;
 
 use super::{LatticeFailure, LatticeModel, LatticeVerdict};
 use crate::lattice_store::{CHECK_METHOD, LatticeType, RETRACTION};

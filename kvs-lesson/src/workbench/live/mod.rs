@@ -14,7 +14,7 @@ use kvs_draw::stage::StagePart;
 use kvs_interpreter::LineValues;
 use kvs_process::model::KVSOperation;
 use kvs_process::store::ClusterConfig;
-use kvs_sim::moves::MoveInput;
+use kvs_search::moves::MoveInput;
 use serde::{Deserialize, Serialize};
 
 use self::puzzle::LivePuzzle;

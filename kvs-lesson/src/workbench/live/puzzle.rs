@@ -8,9 +8,9 @@ use kvs_interpreter::LineValues;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::store::Names;
+use kvs_search::explore::{Counterexample, first_violation};
+use kvs_search::moves::{Move, Play};
 use kvs_sim::ManualNetwork;
-use kvs_sim::explore::{Counterexample, first_violation};
-use kvs_sim::moves::{Move, Play};
 use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, TimerButton};
 
 use super::{ClientControls, FrameRequest, LiveAction, LiveFrame, LiveStatus, SEED, lattice_updates};

@@ -13,7 +13,7 @@ use kvs_player::{Command, Criterion, Followed, Following, Player, statements};
 use kvs_process::message::Call;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
-use kvs_sim::explore::{Counterexample, RunCheck};
+use kvs_search::explore::{Counterexample, RunCheck};
 use kvs_sim::{Recording, Runner};
 
 use super::{FrameRequest, LiveAction, LiveFrame, LiveStatus, SEED, lattice_updates};

@@ -1,5 +1,6 @@
 //! The one thing that the zoo suggests to do next.
 
+use kvs_explain::describe_pattern;
 use kvs_lesson::solution::instruction;
 use kvs_player::{Lesson, Position};
 use kvs_sim::words::counted;
@@ -64,7 +65,7 @@ impl GuidedPlayer {
             return Suggestion::Watch;
         }
         if let Some(pattern) = self.player.sim().hold_rules().next() {
-            let messages = pattern.describe(self.player.names());
+            let messages = describe_pattern(pattern, self.player.names());
             return Suggestion::Release(format!("The network holds back each {messages}."), pattern.clone());
         }
         // In a comparison, it wouldn't be clear which store a remark is about.

@@ -4,17 +4,18 @@
 
 use std::mem;
 
+use kvs_explain::Conclusion;
+use kvs_explain::consequence::describe_blind_spot;
+use kvs_explain::fault::FaultStory;
+use kvs_explain::rounds::{Round, RoundTrigger};
 use kvs_lesson::sentences::sentences;
 use kvs_player::{Command, Ending, InsightWeight, Player};
 use kvs_process::message::Caption;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
-use kvs_sim::consequence::describe_blind_spot;
-use kvs_sim::fault::FaultStory;
-use kvs_sim::rounds::{Round, RoundTrigger};
 use kvs_sim::schedule::Statement;
-use kvs_sim::storyboard::{Storyboard, StoryboardStep};
-use kvs_sim::{Conclusion, Input, TraceEvent};
+use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
+use kvs_sim::{Input, TraceEvent};
 
 use super::replay::{play, start_of};
 use crate::model::zoo::resharding;

@@ -5,8 +5,8 @@
 
 use kvs_process::store::Figure;
 use kvs_sim::Recording;
+use kvs_sim::schedule::storyboard::StoryboardStep;
 use kvs_sim::schedule::{CodeChoice, SceneHeader};
-use kvs_sim::storyboard::StoryboardStep;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 

@@ -12,9 +12,9 @@ use kvs_lesson::scene::{Moments, Still};
 use kvs_player::Player;
 use kvs_process::store::{Figure, Names};
 use kvs_process::time::Time;
-use kvs_sim::explore::missing_expectation;
+use kvs_search::explore::missing_expectation;
+use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
 use kvs_sim::schedule::{CodeChoice, SceneHeader, Schedule};
-use kvs_sim::storyboard::{Storyboard, StoryboardStep};
 
 pub use self::edits::SceneEdits;
 use self::edits::{ActionId, PictureChoice, StepId};

@@ -3,7 +3,7 @@
 use kvs_player::{Command, Following, Player};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::storyboard::{Storyboard, StoryboardStep};
+use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
 
 /// Returns the zoo's player at the end of a step.
 pub(super) fn play(storyboard: &Storyboard, step: &StoryboardStep) -> Player {

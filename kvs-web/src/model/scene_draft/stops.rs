@@ -1,10 +1,10 @@
 //! Chooses where a scene stops between the author's actions, so that each caption tells of one thing.
 
+use kvs_explain::rounds::{Flight, Round, RoundTrigger};
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::TICK;
-use kvs_sim::rounds::{Flight, Round, RoundTrigger};
-use kvs_sim::storyboard::{Storyboard, StoryboardStep};
+use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
 
 use super::replay::{play, start_of};
 

@@ -10,9 +10,9 @@ use kvs_process::message::Caption;
 use kvs_process::routing::RoutingOptions;
 use kvs_process::store::{Catalog, CausalityTracking, Claim, ClusterConfig, Fault, Guarantee, Role, Survives};
 use kvs_process::time::Time;
+use kvs_search::explore::RandomRuns;
 use kvs_sim::Recording;
 use kvs_sim::check::implied_durability;
-use kvs_sim::explore::RandomRuns;
 
 /// How many random runs the search for an example tries.
 const SEARCH_RUNS: u32 = 2_000;

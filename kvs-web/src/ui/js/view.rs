@@ -4,11 +4,11 @@
 //! Field names are part of the JavaScript API, so change both files together.
 
 use kvs_check::{Budget, Verdict};
+use kvs_explain::describe;
 use kvs_player::{Changes, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::Catalog;
 use kvs_sim::check::{Judge, Judgment};
-use kvs_sim::describe;
 use kvs_sim::world::MessageStatus;
 use serde::Serialize;
 

@@ -1,8 +1,8 @@
 //! The time controls of the playground's run, with the rounds of the latest action, and buttons to undo and redo.
 
 use kvs_draw::milestones::milestones;
+use kvs_explain::rounds::Round;
 use kvs_player::{Command, Followed, Player};
-use kvs_sim::rounds::Round;
 use yew::prelude::*;
 
 use super::time_controls::{IconButton, TimeAction, TimeControls};

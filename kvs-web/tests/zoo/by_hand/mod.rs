@@ -5,8 +5,8 @@ mod questions;
 mod random;
 
 use kvs_draw::stage::{Intent, StagePart};
+use kvs_explain::rounds::pill_of;
 use kvs_player::{Command, Position, statements};
-use kvs_sim::rounds::pill_of;
 use kvs_sim::{Fate, Input};
 
 use crate::page::Page;

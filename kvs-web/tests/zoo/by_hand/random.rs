@@ -1,11 +1,11 @@
 //! Random moves in every store.
 
+use kvs_explain::consequence::Choice;
 use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use kvs_process::status::EntryState;
 use kvs_process::time::Span;
-use kvs_sim::consequence::Choice;
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Runner};
 

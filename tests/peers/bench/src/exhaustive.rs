@@ -3,7 +3,7 @@
 //! The model follows the specification `TwoPhase` of Gray and Lamport, "Consensus on Transaction Commit" (2006),
 //! appendix A.2.
 
-use kvs_sim::explore::exhaustive::{SearchLimits, StateSpace, fingerprint_of, search};
+use kvs_search::explore::exhaustive::{SearchLimits, StateSpace, fingerprint_of, search};
 use serde::Serialize;
 use stateright::{Checker, Model, Property};
 

@@ -4,7 +4,7 @@ use kvs_core::catalog;
 use kvs_process::message::Call;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
-use kvs_sim::explore::exhaustive::{Bounds, ClusterState, exploration_config, explore};
+use kvs_search::explore::exhaustive::{Bounds, ClusterState, exploration_config, explore};
 
 use crate::models::{Core, Verdict, stateright_verdict};
 

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvs_process::store::Figure;
 use kvs_sim::schedule::CodeChoice;
-use kvs_sim::storyboard::StoryboardStep;
+use kvs_sim::schedule::storyboard::StoryboardStep;
 use yew::functional::UseForceUpdateHandle;
 use yew::prelude::*;
 

@@ -12,7 +12,7 @@ use kvs_lesson::words::sentence;
 use kvs_lesson::work::{FoundRun, JobReport};
 use kvs_player::Command;
 use kvs_process::store::{ClusterConfig, Guarantee};
-use kvs_sim::explore::RandomRuns;
+use kvs_search::explore::RandomRuns;
 use kvs_sim::schedule::SceneHeader;
 use yew::prelude::*;
 
@@ -36,7 +36,7 @@ const RUNS_PER_ANNOUNCEMENT: u32 = 10_000;
 /// at the start.
 const RATE_SECONDS_MIN: f64 = 0.1;
 
-/// Shown before the first search. The numbers come from `kvs-sim/tests/mutants/searches.txt`.
+/// Shown before the first search. The numbers come from `crates/kvs-sim/tests/mutants/searches.txt`.
 const INTRODUCTION: &str = "\
     Runs this store thousands of times with crashes, partitions and lost messages until a \
     guarantee breaks. With all safety options on, it should find nothing. With one off, it \

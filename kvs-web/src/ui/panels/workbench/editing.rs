@@ -8,7 +8,7 @@
 
 use kvs_lesson::workbench::{Answer, AnswerLink, Draft, TextOrigin};
 use kvs_lesson::workshop::WorkshopFile;
-use kvs_sim::moves::Move;
+use kvs_search::moves::Move;
 
 use super::{WorkbenchPanel, WorkbenchTab};
 use crate::ui::address::current_url;

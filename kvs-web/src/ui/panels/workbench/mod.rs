@@ -51,7 +51,7 @@ use kvs_lesson::playthrough::Success;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::live::LiveMode;
 use kvs_lesson::workbench::{TextOrigin, Workbench, scene_name};
-use kvs_sim::moves::Move;
+use kvs_search::moves::Move;
 use yew::html::Scope;
 use yew::prelude::*;
 

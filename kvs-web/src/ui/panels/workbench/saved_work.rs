@@ -20,7 +20,7 @@ use js_sys::{Date, Math};
 use kvs_lesson::scene::Scene;
 use kvs_lesson::share::{Unreadable, decode_data, encode_data};
 use kvs_lesson::workbench::{Answer, slug_of_name};
-use kvs_sim::moves::Move;
+use kvs_search::moves::Move;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use web_sys::Url;

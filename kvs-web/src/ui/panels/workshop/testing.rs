@@ -10,7 +10,7 @@ use gloo_timers::callback::Timeout;
 use kvs_lesson::work::{Dispatcher, JobReport};
 use kvs_lesson::workbench::{LabTest, TaskReply, TestPhase, TestVerdict, WorkerTask};
 use kvs_lesson::workshop::LabProgress;
-use kvs_sim::search::Driver;
+use kvs_search::search::Driver;
 use yew::Callback;
 
 use super::{Msg, Workshop, WorkshopTab};

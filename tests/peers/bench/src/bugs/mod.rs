@@ -12,8 +12,8 @@ use kvs_book::raft::{Rule, server};
 use kvs_libraries::raft_rs;
 use kvs_process::options::SafetyRule;
 use kvs_process::store::{ClusterConfig, ProcessOptions, StoreInfo};
-use kvs_sim::explore::CheckTarget;
-use kvs_sim::search::{Limits, Search, SearchVerdict, Shrinking};
+use kvs_search::explore::CheckTarget;
+use kvs_search::search::{Limits, Search, SearchVerdict, Shrinking};
 use kvs_zoo::{Guarantee, Hunt, Process, Seed, Servers, hunt};
 use stateright::{Checker, CheckerBuilder, Model, UniformChooser};
 

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use kvs_sim::explore::exhaustive::{SearchLimits, StateSpace, search};
+use kvs_search::explore::exhaustive::{SearchLimits, StateSpace, search};
 use stateright::{Checker, Model, Property};
 
 pub(crate) mod paxos;

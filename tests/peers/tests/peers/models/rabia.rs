@@ -11,7 +11,7 @@ use kvs_core::stores::rabia::{Coin, RabiaOptions, Rule};
 use kvs_process::model::{ClientId, KVSOperation, Key, Request, RequestId, Value};
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
-use kvs_sim::explore::exhaustive::{StateSpace, fingerprint_of};
+use kvs_search::explore::exhaustive::{StateSpace, fingerprint_of};
 
 use super::Core;
 

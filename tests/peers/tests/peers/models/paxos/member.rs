@@ -11,7 +11,7 @@ use kvs_process::process::{ClockReadings, Effect, Event, Host, NodeId, Process, 
 use kvs_process::random::Choose;
 use kvs_process::status::Ballot;
 use kvs_process::store::{ClusterConfig, Node};
-use kvs_sim::explore::exhaustive::fingerprint_of;
+use kvs_search::explore::exhaustive::fingerprint_of;
 
 use super::names::{Mentions, mentions};
 

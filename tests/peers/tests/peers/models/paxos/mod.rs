@@ -17,7 +17,7 @@ use std::sync::Arc;
 use kvs_core::stores::paxos::{Adopts, Message, PaxosConfig};
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
-use kvs_sim::explore::exhaustive::{StateSpace, fingerprint_of};
+use kvs_search::explore::exhaustive::{StateSpace, fingerprint_of};
 use member::{Envelope, Kind, Member, Step, StepEvent, Steps};
 use names::Mentions;
 use seen::Seen;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use kvs_process::process::NodeId;
-use kvs_sim::explore::exhaustive::fingerprint_of;
+use kvs_search::explore::exhaustive::fingerprint_of;
 use serde::Serialize;
 use serde_json::Value;
 

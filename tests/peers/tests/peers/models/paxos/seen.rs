@@ -7,7 +7,7 @@ use kvs_core::stores::paxos::{Message, P2a, P2b};
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
 use kvs_process::status::Ballot;
-use kvs_sim::explore::exhaustive::fingerprint_of;
+use kvs_search::explore::exhaustive::fingerprint_of;
 
 /// The proposals, votes and decisions so far.
 #[derive(Clone, Default)]

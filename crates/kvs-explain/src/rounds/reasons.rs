@@ -1,0 +1,83 @@
+//! Puts the facts that decide a round into words.
+
+use alloc::string::{String, ToString};
+use alloc::vec::Vec;
+
+use kvs_process::process::NodeId;
+use kvs_process::status::{Need, Wait};
+use kvs_sim::words::term_words;
+
+use super::facts::{Fact, Facts};
+use crate::events::{Absence, Shortfall};
+use crate::narrator::{Narrator, changes, conclusion, waits};
+
+/// Words the facts of a round. There is more than one only if messages are lost, or a leader steps down.
+pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
+    let mut absent: Vec<(NodeId, Absence)> = Vec::new();
+    let mut unlucky: Vec<NodeId> = Vec::new();
+    let mut rest = String::new();
+    for (_, fact) in facts {
+        match fact {
+            Fact::Lost { to, why: None, .. } => unlucky.push(*to),
+            Fact::Lost { to, why: Some(why), .. } if absent.contains(&(*to, *why)) => {}
+            Fact::Lost { to, why: Some(why), .. } => absent.push((*to, *why)),
+            Fact::Lacks(server, wait, absent) if !unlucky.is_empty() => {
+                // Lost messages may be sent again, so they neither doom a wait, nor leave it with enough answers.
+                let is_out = |node: &&NodeId| unlucky.contains(node) || absent.iter().any(|(other, _)| other == *node);
+                let left = wait.among.len() - wait.among.iter().filter(is_out).count();
+                rest = match wait.need {
+                    Need::Answers(needed) if left < needed => {
+                        format!(
+                            "{} needs {}.",
+                            narrator.name(*server),
+                            waits::awaited(wait, *server, narrator)
+                        )
+                    }
+                    _ => sentence(fact, narrator),
+                };
+            }
+            other => rest = conclusion::join([rest, sentence(other, narrator)]),
+        }
+    }
+
+    let mut text = waits::absences(&absent, narrator);
+    match unlucky[..] {
+        [] => {}
+        [only] => text += &format!(" A message to {} is lost.", narrator.name(only)),
+        _ => text += &format!(" Messages to {} are lost.", narrator.name_nodes(&unlucky)),
+    }
+    format!("{text} {rest}").trim().to_string()
+}
+
+fn sentence(fact: &Fact, narrator: &Narrator<'_>) -> String {
+    let needs = |server: &NodeId, wait: &Wait| waits::awaited(wait, *server, narrator);
+    match fact {
+        Fact::Lacks(server, wait, _) => match fact.shortfall().filter(Shortfall::is_hopeless) {
+            Some(_) => format!("So {} can't get {}.", narrator.name(*server), needs(server, wait)),
+            None if matches!(wait.need, Need::Answers(needed) if needed < wait.among.len()) => {
+                format!("But {} are enough.", needs(server, wait))
+            }
+            None => format!("{} needs {}.", narrator.name(*server), needs(server, wait)),
+        },
+        Fact::Waits(server, wait) => waits::need(wait, *server, narrator) + ".",
+        Fact::Completes(server, wait) => waits::needed(wait, *server, narrator),
+        Fact::Decides(server, mark) => narrator
+            .unguarded(*server, *mark)
+            .unwrap_or_else(|| format!("{} {}.", narrator.name(*server), mark.0)),
+        Fact::Leads(server, role) => format!("{} is {}.", narrator.name(*server), changes::with_article(*role)),
+        Fact::IsReplaced(server, role, successor) => changes::replaced(*server, *role, *successor, narrator.names()),
+        Fact::StepsDown(server, term) => format!(
+            "{} steps down, because it hears of {}, which is later than its own.",
+            narrator.name(*server),
+            term_words(*term)
+        ),
+        Fact::DoesNotLead(server) => format!("{} doesn't lead.", narrator.name(*server)),
+        Fact::AnswersAlone(_) if narrator.config.servers == 1 => "There is no other server to ask.".into(),
+        Fact::AnswersAlone(_) if narrator.config.shard_size() == Some(1) => {
+            "The other shards have no say in it.".into()
+        }
+        Fact::AnswersAlone(_) => "It answers at once, without waiting for another server.".into(),
+        Fact::Owns(_, key) => format!("The hash of “{key}” picks this server's shard."),
+        Fact::Lost { .. } => String::new(),
+    }
+}

@@ -1,0 +1,115 @@
+//! Runs a schedule as a test, which fails on any violation that the schedule doesn't expect.
+
+use alloc::string::ToString;
+
+use kvs_process::store::Guarantee;
+use kvs_sim::check::play;
+use kvs_sim::schedule::{LineError, LineProblem, Schedule, ScheduleOutcome, Statement};
+use kvs_sim::world::Observer;
+
+use super::{CheckTarget, Counterexample, RunCheck, replay_checked};
+
+/// Like [`play`], but also checks the store's invariants and guarantees after every step, which is several times
+/// slower.
+///
+/// The first violated invariant must be named by a line such as `expect invariant "leader completeness" broken`. If a
+/// schedule expects anything to be broken, any guarantee may break, because one bug often breaks several. An unexpected
+/// violation is reported as an error on the last line.
+pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
+    let mut outcome = play(schedule, observer);
+    if outcome.failure.is_none() {
+        outcome.failure = invariant_error(schedule, &outcome).or_else(|| guarantee_error(schedule, &outcome));
+    }
+    outcome
+}
+
+/// Returns the last line without which [`verify`] would report a violation in this run, if it needs one.
+pub fn missing_expectation(outcome: &ScheduleOutcome) -> Option<Statement> {
+    if let Some(found) = first_violated_invariant(outcome) {
+        return Some(Statement::ExpectViolation(found.violation.name().into()));
+    }
+    let guarantee = first_broken_claim(outcome)?.violation.property.guarantee()?;
+    Some(Statement::ExpectVerdict {
+        guarantee,
+        holds: false,
+    })
+}
+
+/// Returns an error if an invariant is violated unexpectedly, or if an expected violation is missing.
+fn invariant_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
+    if expects_violation(schedule) {
+        return missing_violation(schedule, outcome);
+    }
+    let found = first_violated_invariant(outcome)?;
+    Some(unexpected_violation(schedule, &found))
+}
+
+fn first_violated_invariant(outcome: &ScheduleOutcome) -> Option<Counterexample> {
+    let mut check = RunCheck::for_invariants(&outcome.recording.config);
+    replay_checked(&mut check, &outcome.recording, outcome.end)
+}
+
+fn first_broken_claim(outcome: &ScheduleOutcome) -> Option<Counterexample> {
+    let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config);
+    replay_checked(&mut check, &outcome.recording, outcome.end)
+}
+
+/// Checks the lines such as `expect invariant "election safety" broken`, which [`play`] skips. Returns an error if the
+/// invariant is not the first that the run violates. Without such a line, the run isn't replayed.
+pub fn missing_violation(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
+    if !expects_violation(schedule) {
+        return None;
+    }
+
+    let found = first_violated_invariant(outcome);
+    let violated = found.as_ref().map(|found| found.violation.name());
+    let (line, name) = expected_violations(schedule).find(|(_, name)| violated != Some(*name))?;
+    let problem = LineProblem::Mismatch {
+        expected: format!("invariant \"{name}\" broken"),
+        found: found.map_or_else(|| "all invariants hold".to_string(), |found| found.describe()),
+    };
+    Some(LineError { line, problem })
+}
+
+/// Returns an error if a guarantee breaks although the schedule expects nothing to be broken.
+fn guarantee_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
+    let expects_broken_guarantee = outcome.verdicts.iter().any(|verdict| !verdict.holds);
+    if expects_broken_guarantee || expects_violation(schedule) {
+        return None;
+    }
+
+    let found = first_broken_claim(outcome)?;
+    // This check also finds panics, but those count as violated invariants, which `invariant_error` reports.
+    let is_guarantee = found.violation.property.guarantee().is_some();
+    is_guarantee.then(|| unexpected_violation(schedule, &found))
+}
+
+fn expects_violation(schedule: &Schedule) -> bool {
+    expected_violations(schedule).next().is_some()
+}
+
+/// Returns the line number and the name of each invariant that the schedule expects to be violated.
+fn expected_violations(schedule: &Schedule) -> impl Iterator<Item = (u32, &str)> {
+    schedule.lines.iter().filter_map(|line| match &line.statement {
+        Statement::ExpectViolation(name) => Some((line.number, name.as_str())),
+        _ => None,
+    })
+}
+
+/// Builds the error for an unexpected violation. It includes the `expect` line that would make the schedule pass.
+fn unexpected_violation(schedule: &Schedule, found: &Counterexample) -> LineError {
+    let guarantee = found.violation.property.guarantee();
+    let invariant = || format!("invariant \"{}\"", found.violation.name());
+    let title = guarantee.map_or_else(invariant, |guarantee| format!("“{}”", guarantee.title()));
+    let name = guarantee.map_or_else(invariant, Guarantee::name);
+
+    let what = format!("{title} is broken at {}: {}", found.at, found.summary());
+    let problem = LineProblem::UnexpectedViolation {
+        what,
+        expectation: format!("expect {name} broken"),
+    };
+    LineError {
+        line: schedule.lines.last().map_or(1, |line| line.number),
+        problem,
+    }
+}
