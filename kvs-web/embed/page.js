@@ -1,6 +1,6 @@
 // The script of index.html. Starts the WebAssembly program, tells the reader if that fails or if the program crashes
 // later, and registers the service worker.
-import "../../book/theme/memory/front.js";
+import "../memory/front.js";
 import "../search/element.js";
 import { crashNotice, onCrash } from "./crash.js";
 import { offerReloadIfOutdated } from "./release.js";

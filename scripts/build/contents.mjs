@@ -1,4 +1,4 @@
-// Lists the book's pages with the scenes that a reader can solve on each. The scripts in book/theme/memory import this
+// Lists the book's pages with the scenes that a reader can solve on each. The scripts in kvs-web/memory import this
 // list as "book-pages", to show the reader's progress.
 import { read } from "./tools.mjs";
 

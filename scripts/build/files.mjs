@@ -10,7 +10,7 @@ import { esbuild, packages, read, root, run } from "./tools.mjs";
 /** The entry point of each bundle. The program derives the URLs of the `playground_` bundles from its own URL. */
 const SCRIPTS = {
   page: "kvs-web/embed/page.js",
-  memory: "book/theme/memory/main.js",
+  memory: "kvs-web/memory/main.js",
   search: "kvs-web/search/engine.js",
   embed: "kvs-web/embed/embed.js",
   "kvs-zoo": "kvs-web/embed/kvs-zoo.js",

@@ -56,7 +56,7 @@ pub const LINKS: [NavLink; 4] = [
 /// The heading of the front page.
 pub const HEADLINE: &str = "Break a distributed database, and see why it broke.";
 /// The schedule of the front page's puzzle.
-pub const PUZZLE: &str = include_str!("../../../../book/src/scenes/front_page.kvs");
+pub const PUZZLE: &str = include_str!("puzzle.kvs");
 /// The URL that the visitor is offered after finishing the puzzle.
 pub const FIRST_CHAPTER: &str = "book/one-server.html";
 

@@ -16,7 +16,7 @@ pub fn Front() -> Html {
         <div class="page front" data-testid="front">
             { nav(None) }
             <main>
-                // `book/theme/memory/front.js` shows the reader's progress in this element.
+                // `kvs-web/memory/front.js` shows the reader's progress in this element.
                 <kvs-progress />
                 <App location={AppLocation::Front} />
                 { Html::from_html_unchecked(CHAPTERS.into()) }

@@ -158,7 +158,7 @@ impl ExerciseKeys {
             };
         };
 
-        // `book/theme/memory/storage.js` has the same keys.
+        // `kvs-web/memory/storage.js` has the same keys.
         let has_started_over = Area::Local.get(&format!("kvs-zoo/book({book})/started-over")).is_some();
         Self {
             prefix: format!("kvs-zoo/book({book})/hole/{store}/{name}/"),

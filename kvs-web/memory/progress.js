@@ -1,7 +1,7 @@
 // The progress indicators that the book and the playground's front page share: the link to where the reader stopped
 // reading, and the counts of solved scenes.
 import pages from "book-pages";
-import { createElement } from "../../../kvs-web/dom.js";
+import { createElement } from "../dom.js";
 import { BOOK, isSolved, load } from "./storage.js";
 
 /** A page that is opened with this fragment goes to the saved place. */

@@ -1,6 +1,6 @@
 // Lets the book remember which scenes the reader has solved, and where they stopped reading. The build bundles this
 // folder and the search field as memory.js.
-import "../../../kvs-web/search/element.js";
+import "../search/element.js";
 import { showContents } from "./contents.js";
 import { keepPlace } from "./place.js";
 import { followScenes } from "./scenes.js";

@@ -1,5 +1,5 @@
 // The buttons that export, import and delete the reader's saved progress. Each action returns a status message.
-import { createElement } from "../../../kvs-web/dom.js";
+import { createElement } from "../dom.js";
 import { addAll, clear, entries, hasUnreadableMarks, isEntry, notifyWatchers } from "./storage.js";
 
 const VERSION = 1;

@@ -1,6 +1,6 @@
 // Marks the scenes that the reader has solved, and opens their answers: each <details class="answer"> belongs to the
 // last scene above it.
-import { precedes } from "../../../kvs-web/dom.js";
+import { precedes } from "../dom.js";
 import { isSolved, load, notifyWatchers, remove, save, watch } from "./storage.js";
 
 /** If only this many pixels at the bottom of a scene are still visible, the reader has scrolled past the scene. */

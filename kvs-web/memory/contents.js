@@ -1,6 +1,6 @@
 // Shows the reader's progress in the sidebar and in the overview on the page "Start here".
 import pages from "book-pages";
-import { createElement } from "../../../kvs-web/dom.js";
+import { createElement } from "../dom.js";
 import { controls } from "./controls.js";
 import { addressOf, linkToPlace, pageAt, showCount } from "./progress.js";
 import { isSolved, watch } from "./storage.js";
