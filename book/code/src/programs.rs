@@ -8,6 +8,7 @@
 //! `tests/listings` includes this file to check that the programs compile, so it must not depend on other crates.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use super::without_switches;
 
@@ -193,23 +194,40 @@ fn defines_function(item: &str, name: &str) -> bool {
 fn without_unsafe_options(text: &str) -> String {
     let mut lines: Vec<&str> = text.lines().collect();
     while let Some(index) = lines.iter().position(|line| line.contains("#[options(") || line.contains("\"Mistake: ")) {
-        // Remove the attribute together with the doc comment above it and the field below it.
-        let doc_lines = lines[..index].iter().rev().take_while(|line| line.trim_start().starts_with("///")).count();
-        lines.drain(index - doc_lines..=index + 1);
+        lines.drain(member_at(&lines, index));
     }
     lines.join("\n")
 }
 
-/// Removes the code that calls an omitted function of `show.rs`: a method that only forwards to the function, or a
-/// statement of the form `status = function(…);`.
+/// Removes the code that calls an omitted function of `show.rs`: the method around the call, or a statement of the form
+/// `status = function(…);`.
 fn without_call(text: &str, function: &str) -> String {
     let mut lines: Vec<&str> = text.lines().collect();
     if let Some(call) = lines.iter().position(|line| line.contains(&format!("show::{function}("))) {
-        // A forwarding method takes four lines: a blank line, the signature, the call and the closing brace.
-        lines.drain(call - 2..=call + 1);
+        let method = member_at(&lines, call);
+        let blank_lines = usize::from(lines[method.start - 1].is_empty());
+        lines.drain(method.start - blank_lines..method.end);
     }
     lines.retain(|line| !line.contains(&format!("status = {function}(")));
     lines.join("\n")
+}
+
+/// Returns the lines of the field or the method that has the line with this index, with its comments and attributes.
+fn member_at(lines: &[&str], index: usize) -> Range<usize> {
+    let is_preamble = |line: &str| line.trim_start().starts_with(['/', '#']);
+    let indent_of = |line: &str| line.len() - line.trim_start().len();
+    let declaration = if is_preamble(lines[index]) {
+        (index..lines.len()).find(|later| !is_preamble(lines[*later]))
+    } else {
+        (0..=index).rfind(|earlier| lines[*earlier].trim_start().starts_with("fn "))
+    };
+    let declaration = declaration.unwrap_or(index);
+
+    // A member ends at the first line of its own indentation that closes it.
+    let is_end = |line: &str| indent_of(line) == indent_of(lines[declaration]) && line.ends_with([',', '}']);
+    let end = (declaration..lines.len()).find(|later| is_end(lines[*later])).unwrap_or(declaration);
+    let preamble = lines[..declaration].iter().rev().take_while(|line| is_preamble(line)).count();
+    declaration - preamble..end + 1
 }
 
 /// Removes the constants whose names appear only in their own definitions. Constants with a doc comment are kept.
