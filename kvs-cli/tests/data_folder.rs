@@ -91,11 +91,7 @@ fn an_option_that_rules_out_a_journal_does_not_turn_it_off_by_itself() -> Result
 
 #[test]
 fn a_cluster_that_was_created_in_memory_starts_without_that_option() -> Result<()> {
-    for (store, option) in [
-        ("local", "journal=off"),
-        ("gossip delivery=causal", "journal=off"),
-        ("versioned", "engine=memory"),
-    ] {
+    for (store, option) in [("local", "journal=off"), ("versioned", "engine=memory")] {
         let data = used_folder(&format!("{store} {option}"))?;
 
         let (cluster, address) = start_cluster(store, data.path())?;
@@ -103,6 +99,21 @@ fn a_cluster_that_was_created_in_memory_starts_without_that_option() -> Result<(
         assert_contains(&ask_until_answered(&address, "put x 1"), "ok");
         assert_contains(&cluster.stop()?, "keeps its data only in memory");
     }
+    Ok(())
+}
+
+#[test]
+fn a_causal_cluster_that_has_run_in_memory_is_refused_for_that_and_not_for_a_missing_option() -> Result<()> {
+    let data = tempdir()?;
+    let mut first = launch("gossip delivery=causal journal=off", data.path())?;
+    for member in 0..first.size() {
+        first.wait_for(member)?;
+    }
+    drop(first);
+
+    let (second, _) = start_cluster("gossip delivery=causal", data.path())?;
+
+    assert_contains(&second.refusal()?, "this store already ran");
     Ok(())
 }
 
