@@ -3,7 +3,8 @@
 
 mod reader;
 
-use kvs_player::{Command, Ending};
+use kvs_explain::lesson::Ending;
+use kvs_player::Command;
 use kvs_sim::Input;
 
 use self::reader::Reader;

@@ -13,6 +13,7 @@ use kvs_web::model::scene_draft::SceneDraft;
 
 use crate::library;
 use crate::long_links::run_with_inputs;
+use crate::page::ending_of;
 use crate::players::{player_after, seconds};
 
 const STORM: &str = "replicated?replicas=200&anti-entropy-interval=1ms";
@@ -101,7 +102,7 @@ fn a_fault_in_a_heavy_run_is_told_without_trying_requests() {
     let conclusion = |replicas| {
         let mut player = player_after(&format!("zoo replicated replicas={replicas}\ncrash R3"));
         player.set_following(Following::Rounds);
-        player.followed().unwrap().ending.conclusion().to_string()
+        ending_of(&player).to_string()
     };
 
     assert_ne!(conclusion(3), "");

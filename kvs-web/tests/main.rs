@@ -17,6 +17,7 @@ mod drawing;
 mod effort;
 mod faults;
 mod free_play;
+mod glossary;
 mod heavy_links;
 mod links;
 mod long_links;

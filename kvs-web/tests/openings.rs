@@ -119,6 +119,21 @@ fn the_suggested_steps_show_the_gain_and_the_price_of_each_store() {
     insta::assert_snapshot!(tour.join("\n\n"));
 }
 
+#[test]
+fn a_further_request_keeps_the_way_to_the_next_store() {
+    let mut page = Page::open("local");
+    page.apply(Command::SkipRounds);
+    while let Suggestion::Step { input, .. } = page.run.suggestion() {
+        page.apply(Command::input(input));
+        page.apply(Command::SkipRounds);
+    }
+
+    page.press(ALICE_PUTS);
+
+    let suggestion = page.run.suggestion();
+    assert!(matches!(suggestion, Suggestion::GoOn(_)), "{suggestion:?}");
+}
+
 fn suggested_instruction(page: &mut Page) -> Option<String> {
     page.apply(Command::SkipRounds);
     match page.run.suggestion() {

@@ -3,6 +3,8 @@
 
 use std::sync::LazyLock;
 
+use kvs_explain::Narration;
+use kvs_explain::lesson::Lesson;
 use kvs_lesson::library::Library;
 use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
@@ -154,4 +156,14 @@ pub(crate) fn offered(config: &ClusterConfig, part: &str) -> Result<ClusterConfi
         .unwrap()
         .store
         .map_err(|why| why.to_string())
+}
+
+/// Returns the words for how the latest action ends for the clients, even while its rounds are playing.
+pub(crate) fn ending_of(player: &Player) -> Narration {
+    let lesson = Lesson {
+        ending: &player.episode().unwrap().ending,
+        consequences: Vec::new(),
+        choice: None,
+    };
+    lesson.narrate(player.recording(), player.world())
 }

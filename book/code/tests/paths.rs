@@ -30,13 +30,13 @@ fn each_path_is_narrated_in_the_reviewed_sentences() {
     for (name, text) in scenes() {
         let reader = after_show_me(&text);
         let followed = reader.player.followed().unwrap();
-        assert_eq!(followed.caption(), followed.ending.conclusion().to_string(), "{name}: the solution ends too early");
+        assert!(followed.round().is_none(), "{name}: the solution ends too early");
 
         lines.push(name);
         for (number, round) in (1..).zip(&followed.episode.rounds) {
             lines.push(format!("  {number}. {} | {}", round.caption.headline, round.caption.reason));
         }
-        lines.push(format!("  {}", followed.ending.conclusion()));
+        lines.push(format!("  {}", reader.player.narration().unwrap()));
         let (_, done) = reader.playthrough().text_below().done.unwrap();
         lines.push(format!("  Done: {done}"));
     }

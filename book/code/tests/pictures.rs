@@ -3,7 +3,7 @@
 use kvs_draw::figure::{Drawing, FigureOptions, draw};
 use kvs_draw::markup::Element;
 use kvs_draw::stage::{StageOptions, to_bare_svg};
-use kvs_player::Player;
+use kvs_player::{Following, Player};
 use kvs_process::store::Figure;
 use kvs_sim::schedule::Schedule;
 
@@ -54,15 +54,15 @@ fn screen_readers_get_all_siblings_of_a_server() {
 
 #[test]
 fn picture_of_a_request_does_not_count_a_proposers_message_to_itself_as_an_answer() {
-    let player = run("zoo small-paxos
+    let mut player = run("zoo small-paxos
         crash S3
         links S1 | S2 latency-min=1ms latency-max=1ms
         put seat=Alice -> S1  expect ok");
 
-    let path = player.request_path(player.inputs_done() - 1).unwrap();
+    player.set_following(Following::Cards);
 
-    assert!(path.steps.iter().any(|step| step.from == step.to), "no server asks itself: {:#?}", path.steps);
-    let counts: Vec<usize> = path.steps.iter().filter_map(|step| Some(step.answers?.received)).collect();
+    let tallies = player.episode().unwrap().tallies.iter().filter_map(|(.., tally)| tally.as_ref());
+    let counts: Vec<usize> = tallies.filter(|tally| tally.is_full()).map(|tally| tally.answered.len()).collect();
     assert_eq!(counts, [2, 2], "each phase needs two of three");
 }
 

@@ -1,8 +1,10 @@
 //! The player, which moves through a recorded run and changes it on command.
 
-#![allow(clippy::expect_used, clippy::unwrap_used, reason = "tests may panic")]
+#![allow(clippy::expect_used, clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
 
 mod branches;
+#[path = "../../../tests/support/effort.rs"]
+mod effort;
 mod rejections;
 mod replaced_runs;
 mod replay;

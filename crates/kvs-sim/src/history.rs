@@ -175,6 +175,11 @@ impl RecentHistory {
         excerpt
     }
 
+    /// Returns the stored operations, and the number of the first.
+    pub fn stored(&self) -> (&[Operation], usize) {
+        (&self.0.operations, self.0.operations_before)
+    }
+
     /// Iterates over the stored operations with their numbers, in the order of their calls.
     pub fn numbered(&self) -> impl DoubleEndedIterator<Item = (usize, &Operation)> + ExactSizeIterator {
         let before = self.0.operations_before;

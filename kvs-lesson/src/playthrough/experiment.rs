@@ -81,7 +81,7 @@ impl RuleExperiment {
         let mut switches = Vec::new();
         for (option, value) in self.config.options() {
             if let OptionValue::Switch(is_on) = value
-                && option.group == "Safety"
+                && option.is_safety()
             {
                 switches.push((option, is_on));
             }

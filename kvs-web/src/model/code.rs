@@ -271,7 +271,7 @@ pub fn rules_off(run: &GuidedPlayer) -> String {
 
     let mut lines = String::new();
     for (option, value) in run.player.config().changes() {
-        if option.group == "Safety" && value != OptionValue::Switch(true) {
+        if option.is_safety() && value != OptionValue::Switch(true) {
             // Writing to a string does not fail.
             let _ = writeln!(lines, "{}={value} {}", option.name, option.help);
         }

@@ -3,8 +3,7 @@
 //! A comparison uses this for its two sides, and the zoo for a store before and after a part is swapped.
 
 use kvs_draw::figure::format_duration;
-use kvs_explain::consequence::Consequence;
-use kvs_player::{Ending, Lesson};
+use kvs_explain::lesson::{Consequence, Ending, Lesson};
 use kvs_process::model::{KVSResponse, Outcome, Value};
 use kvs_process::store::{Catalog, ClusterConfig};
 use kvs_process::time::Span;
@@ -30,6 +29,8 @@ enum Effect {
     StaleRead,
     /// A confirmed write is gone.
     LostWrite,
+    /// A write has taken effect after its client has given up.
+    LateWrite,
     /// The replicas have different values.
     Disagreement,
     /// The replicas have merged their writes into these values.
@@ -46,24 +47,25 @@ impl Price {
     /// Returns `None` if the lesson says nothing about clients.
     pub fn of(lesson: &Lesson<'_>) -> Option<Self> {
         let mut reply = None;
-        if let Ending::Request(path) = lesson.ending
-            && let Some(Outcome::Ok(response)) = &path.reply
+        if let Ending::Request(request) = lesson.ending
+            && let Some(Outcome::Ok(response)) = request.reply().map(|reply| &reply.outcome)
         {
-            reply = path.latency().map(|latency| (response.clone(), latency));
+            reply = request.latency().map(|latency| (response.clone(), latency));
         }
 
-        let effect = match (&lesson.consequence, lesson.ending) {
+        let effect = match (lesson.consequences.first(), lesson.ending) {
             (Some(Consequence::StaleRead { .. } | Consequence::NonMonotonicRead { .. }), _) => Some(Effect::StaleRead),
-            (Some(Consequence::LostWrite { .. } | Consequence::LostConflict(_)), _) => Some(Effect::LostWrite),
+            (Some(Consequence::LostWrites { .. } | Consequence::LostConflict(_)), _) => Some(Effect::LostWrite),
             (Some(Consequence::Disagreement { .. }), _) => Some(Effect::Disagreement),
+            (Some(Consequence::LateWrite { .. }), _) => Some(Effect::LateWrite),
             // The response to a read already has the merged values.
-            (Some(Consequence::Agreement { .. }), Ending::Request(path)) if !path.op.is_write() => None,
+            (Some(Consequence::Agreement { .. }), Ending::Request(request)) if !request.op.is_write() => None,
             (Some(Consequence::Agreement { values, .. }), _) => Some(Effect::Merged(values.clone())),
-            (None | Some(Consequence::Resolution(_)), Ending::Request(_)) => {
+            (None | Some(Consequence::Resolution { .. }), Ending::Request(_)) => {
                 reply.is_none().then_some(Effect::NoAnswer)
             }
-            (None, Ending::Fault(story)) if story.blocks_requests => Some(Effect::Outage),
-            (None, Ending::Fault(story)) if !story.conclusion.result.is_empty() => Some(Effect::Nothing),
+            (None, Ending::Fault(fault)) if fault.blocks_requests() => Some(Effect::Outage),
+            (None, Ending::Fault(fault)) if !fault.access.is_empty() => Some(Effect::Nothing),
             (_, Ending::Fault(_) | Ending::Open) => None,
         };
         // Nobody cares how fast a wrong answer was.
@@ -107,6 +109,7 @@ impl Effect {
         match self {
             Self::StaleRead => "a stale read".into(),
             Self::LostWrite => "a confirmed write is lost".into(),
+            Self::LateWrite => "a write without a reply has taken effect".into(),
             Self::Disagreement => "the replicas disagree".into(),
             Self::Merged(values) if values.is_empty() => "the key is deleted on all replicas".into(),
             Self::Merged(values) => {

@@ -1,67 +1,82 @@
-//! The terms that a caption explains, with their definitions from the book's glossary.
+//! The terms that a caption explains. A test of the book checks that its glossary begins with the same words.
 
-const GLOSSARY: &str = include_str!("../../../book/src/reference/glossary.md");
-
-/// The words of captions that a newcomer may not know, each with the title of its entry.
-const TERMS: [(&str, &str); 14] = [
-    ("acceptor", "Acceptor"),
-    ("ballot", "Ballot"),
-    ("candidate", "Candidate"),
-    ("gossip", "Gossip"),
-    ("heartbeat", "Heartbeat"),
-    ("majority", "Majority"),
-    ("quorum", "Quorum"),
-    ("replica", "Replica"),
-    ("shard", "Shard"),
-    ("sibling", "Siblings"),
-    ("slot", "Slot"),
-    ("stale", "Stale read"),
-    ("term", "Term"),
-    ("tombstone", "Tombstone"),
-];
-
-/// An entry of the glossary.
+/// A word of captions that a newcomer may not know.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Term {
-    /// The title of the entry, such as `Stale read`.
+    /// The word in lower case.
+    word: &'static str,
+    /// The title of its entry in the glossary, such as `Stale read`.
     pub title: &'static str,
+    /// One sentence of Markdown.
+    pub definition: &'static str,
 }
+
+/// All terms.
+pub const TERMS: [Term; 14] = [
+    Term::new("acceptor", "Acceptor", "A server that votes in Paxos."),
+    Term::new("ballot", "Ballot", "A numbered attempt to get a value chosen in Paxos."),
+    Term::new(
+        "candidate",
+        "Candidate",
+        "A Raft server that has begun a new term, and asks the others for their votes.",
+    ),
+    Term::new(
+        "gossip",
+        "Gossip",
+        "Replicas pass their news on to a few random others, which do the same.",
+    ),
+    Term::new(
+        "heartbeat",
+        "Heartbeat",
+        "A periodic message that shows its sender is up.",
+    ),
+    Term::new("majority", "Majority", "More than half of all servers."),
+    Term::new(
+        "quorum",
+        "Quorum",
+        "A set of replicas that is large enough for a read or a write.",
+    ),
+    Term::new(
+        "replica",
+        "Replica",
+        "One of several servers that have a copy of the same data.",
+    ),
+    Term::new(
+        "shard",
+        "Shard",
+        "A subset of the keys, along with the servers that store them.",
+    ),
+    Term::new(
+        "sibling",
+        "Siblings",
+        "Values of one key that were written concurrently.",
+    ),
+    Term::new("slot", "Slot", "A position in a Paxos log."),
+    Term::new(
+        "stale",
+        "Stale read",
+        "A read misses a write that was confirmed before the read began.",
+    ),
+    Term::new("term", "Term", "A numbered period with at most one leader."),
+    Term::new(
+        "tombstone",
+        "Tombstone",
+        "A note that a value was deleted, so that a merge doesn't bring it back.",
+    ),
+];
 
 impl Term {
-    /// Finds the term for a word in lower case, which may end in an extra `s`.
-    pub fn for_word(word: &str) -> Option<Self> {
-        let stem = word.strip_suffix('s').unwrap_or(word);
-        let (_, title) = TERMS.into_iter().find(|(known, _)| *known == stem)?;
-        Some(Self { title })
-    }
-
-    /// Returns the first sentence of the entry, as Markdown.
-    pub fn definition(self) -> Option<String> {
-        let (_, entry) = GLOSSARY.split_once(&format!("\n**[{}](", self.title))?;
-        let (_, text) = entry.split("\n\n").next()?.split_once(".** ")?;
-        let text = text.replace('\n', " ");
-        Some(text.split_inclusive(". ").next()?.trim_end().into())
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_term_has_a_whole_sentence_without_links() {
-        for (word, _) in TERMS {
-            let definition = Term::for_word(word).unwrap().definition().expect(word);
-
-            assert!(definition.ends_with('.'), "{definition}");
-            assert!(!definition.contains("]("), "{definition}");
+    const fn new(word: &'static str, title: &'static str, definition: &'static str) -> Self {
+        Self {
+            word,
+            title,
+            definition,
         }
     }
 
-    #[test]
-    fn a_plural_has_the_definition_of_its_singular() {
-        let definition = Term::for_word("slots").and_then(Term::definition);
-
-        assert_eq!(definition.as_deref(), Some("A position in a Paxos log."));
+    /// Finds the term for a word in lower case, which may end in an extra `s`.
+    pub fn for_word(word: &str) -> Option<Self> {
+        let stem = word.strip_suffix('s').unwrap_or(word);
+        TERMS.into_iter().find(|term| term.word == stem)
     }
 }

@@ -1,5 +1,6 @@
 //! Causes faults on the page, and collects their narration.
 
+use kvs_explain::Topic;
 use kvs_player::{Command, Player, statements};
 use kvs_process::time::Span;
 use kvs_web::model::guide::GuidedPlayer;
@@ -85,11 +86,8 @@ impl Reader {
         }
         lines.dedup();
 
-        let reason = self
-            .run
-            .player
-            .followed()
-            .map_or("", |followed| followed.ending.reason());
+        let narration = self.run.player.narration().unwrap_or_default();
+        let reason = narration.about(&[Topic::Principle]);
         if !reason.is_empty() {
             lines.push(format!("Why? {reason}"));
         }

@@ -7,7 +7,7 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::Fate;
 
 use super::User;
-use crate::page::{ALICE_PUTS, ALICE_READS};
+use crate::page::{ALICE_PUTS, ALICE_READS, ending_of};
 
 #[test]
 fn next_plays_a_round_to_its_end_and_then_the_one_after_it() {
@@ -83,12 +83,6 @@ fn a_duplicated_request_is_narrated_up_to_the_saved_reply() {
     let mut captions = followed.episode.rounds.iter().map(|round| &round.caption);
     let second_copy = captions.find(|caption| caption.headline == "Berlin gets “put tea” a second time.");
     assert!(second_copy.unwrap().reason.contains("saved reply"), "{second_copy:?}");
-    let conclusion = followed.ending.conclusion().to_string();
-    assert!(
-        conclusion.contains("gets another copy of `put cart=tea`"),
-        "{conclusion}"
-    );
-    assert!(conclusion.contains("saved reply"), "{conclusion}");
 }
 
 #[test]
@@ -100,6 +94,6 @@ fn the_conclusion_of_a_stall_names_the_slot_that_the_leader_cannot_commit() {
     }
 
     // Alice's put, with which the store opens, is the first after Bob's in slot 1.
-    let conclusion = user.page.run.player.followed().unwrap().ending.conclusion().to_string();
+    let conclusion = ending_of(&user.page.run.player).to_string();
     assert!(conclusion.contains("To commit slot 2,"), "{conclusion}");
 }

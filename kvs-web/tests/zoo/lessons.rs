@@ -1,6 +1,6 @@
 //! A story ends with its consequence and its cause, and the consequence is true.
 
-use kvs_explain::consequence::{ConfirmedWrite, Consequence, ReplicaGroup};
+use kvs_explain::lesson::{ConfirmedWrite, Consequence, ReplicaGroup};
 use kvs_player::Command;
 use kvs_process::model::{KVSOperation, Outcome, Value};
 use kvs_process::process::{NodeId, Server};
@@ -197,16 +197,16 @@ fn the_consequences_in_random_play_are_true_and_no_stale_read_is_missed() {
                 let Some(lesson) = page.run.player.lesson() else {
                     continue;
                 };
-                let case = format!("{}: {}", page.run.link(), lesson.conclusion);
-                if let Some(consequence) = &lesson.consequence {
+                let case = format!("{}: {}", page.run.link(), page.run.caption().headline);
+                for consequence in &lesson.consequences {
                     seen[check(consequence, &page, &case)] += 1;
                 }
                 if has_read && misses_the_last_write(&page) {
                     let is_told = matches!(
-                        lesson.consequence,
+                        lesson.consequences.first(),
                         Some(
                             Consequence::StaleRead { .. }
-                                | Consequence::LostWrite { .. }
+                                | Consequence::LostWrites { .. }
                                 | Consequence::LostConflict(_)
                         )
                     );
@@ -255,10 +255,23 @@ fn check(consequence: &Consequence, page: &Page, case: &str) -> usize {
             assert_eq!(page.holds(Guarantee::Linearizability), Some(false), "{case}");
             0
         }
-        Consequence::LostWrite { lost, .. } | Consequence::LostConflict(lost) => {
-            assert!(was_confirmed(lost, page), "{case}");
-            assert!(!comes_back(lost, page), "{case}");
+        Consequence::LostWrites { lost, .. } => {
+            for lost in lost {
+                assert!(was_confirmed(lost, page) && !comes_back(lost, page), "{case}");
+            }
             1
+        }
+        Consequence::LostConflict(lost) => {
+            assert!(was_confirmed(lost, page) && !comes_back(lost, page), "{case}");
+            1
+        }
+        Consequence::LateWrite { client, write, .. } => {
+            let late = ConfirmedWrite {
+                client: *client,
+                write: write.clone(),
+            };
+            assert!(!was_confirmed(&late, page) && comes_back(&late, page), "{case}");
+            3
         }
         Consequence::Disagreement { groups, .. } => {
             assert!(groups.len() > 1, "{case}");
@@ -288,7 +301,7 @@ fn check(consequence: &Consequence, page: &Page, case: &str) -> usize {
             }
             3
         }
-        Consequence::Resolution(siblings) => {
+        Consequence::Resolution { siblings, .. } => {
             let player = &page.run.player;
             let servers = player.config().server_ids();
             let mut carts = servers.map(|server| groceries_in_cart(server, player.world()));

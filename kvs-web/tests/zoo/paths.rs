@@ -2,6 +2,7 @@
 
 use std::fmt::Write;
 
+use kvs_explain::Topic;
 use kvs_player::Command;
 use kvs_sim::Input;
 use kvs_web::model::route::PageRoute;
@@ -31,7 +32,7 @@ fn each_step_of_a_put_gets_a_headline() {
             "{store}\n  {} {}\n  {}",
             headlines.join("\n  "),
             page.run.caption().reason,
-            followed.ending.reason()
+            page.run.player.narration().unwrap().about(&[Topic::Principle])
         )
         .unwrap();
     }

@@ -3,7 +3,8 @@
 //! An anomaly has a *subject*, which is the operation that got a wrong answer or whose write went missing, and a list
 //! of operations that prove it. Operations are identified by their number in the history.
 
-use kvs_process::model::{KVSOperation, Outcome, Value, Write};
+use kvs_explain::anomaly::{MissedWrite, WriteEvidence};
+use kvs_process::model::{KVSOperation, Outcome, Value};
 use kvs_sim::Operation;
 use kvs_sim::check::{Anomaly, AnomalyKind};
 
@@ -102,33 +103,15 @@ pub(super) fn is_evidence(run: RunView<'_>, number: usize) -> bool {
     anomaly(run).is_some_and(|anomaly| anomaly.operations.contains(&number))
 }
 
-/// Returns the write that a wrong read should have seen but didn't, with its number. This is the last write to the same
-/// key that was confirmed before the read began.
+/// Returns the confirmed write that a wrong read should have seen but didn't, with its number.
 pub(super) fn missed_write(run: RunView<'_>) -> Option<(usize, &Operation)> {
-    let anomaly = wrong_answer(run)?;
-    let history = run.player.history();
-    let read = history.operation(anomaly.subject)?;
-    let Outcome::Ok(response) = run.outcome(read)? else {
-        return None;
-    };
-    let key = read.op().key()?;
-    let found = response.values()?;
+    let (stored, first) = run.player.history().stored();
+    let read = wrong_answer(run)?.subject.checked_sub(first)?;
+    let skipped = read.saturating_sub(SEARCH_LIMIT);
+    let recent = stored.get(skipped..stored.len().min(read + SEARCH_LIMIT))?;
 
-    let was_confirmed = |write: &Operation| {
-        write
-            .ended
-            .as_ref()
-            .is_some_and(|ended| ended.at <= read.called && ended.outcome.is_success())
-    };
-    let (number, write) = history
-        .numbered()
-        .rev()
-        .skip_while(|(number, _)| *number >= anomaly.subject)
-        .take(SEARCH_LIMIT)
-        .find(|(_, operation)| operation.op().writes(key) && was_confirmed(operation))?;
-
-    let is_missed = !Write::from_op(write.op(), key)?.is_reflected_in(found);
-    is_missed.then_some((number, write))
+    let MissedWrite { write, known, .. } = MissedWrite::by_read(recent, read - skipped, run.config)?;
+    (known == WriteEvidence::Acknowledgment).then(|| (first + skipped + write, &recent[write]))
 }
 
 /// Returns an earlier read that contradicts the wrong read, and its number in the history. The earlier read is one of

@@ -45,7 +45,7 @@ pub(crate) use self::options::{disjoint_quorums, follows_rules};
 pub use self::options::{harmless_resets, safety_resets, with_changes};
 use self::original::{OriginalRun, RequestRoutes};
 pub use self::path::{Hop, HopRole};
-pub use self::stale_read::WriteEvidence;
+pub use self::stale_read::{MissedWrite, WriteEvidence};
 
 /// An explanation of an anomaly in a run: the evidence for it, and a way to prevent it.
 #[derive(Clone, Debug)]

@@ -42,7 +42,7 @@ pub fn harmless_resets(config: &ClusterConfig) -> Vec<OptionChange> {
 /// Returns the changes that restore the store's safety options, such as the rules that are switched off.
 pub fn safety_resets(config: &ClusterConfig) -> Vec<OptionChange> {
     let mut resets = harmless_resets(config);
-    resets.retain(|reset| reset.option.group == "Safety" || reset.option.mark.is_some());
+    resets.retain(|reset| reset.option.is_safety() || reset.option.mark.is_some());
     resets
 }
 
@@ -111,7 +111,7 @@ fn may_affect_safety(config: &ClusterConfig, option: &'static OptionSpec, defaul
         // Most counts and durations don't affect safety. Suspect one only if it is a safety option, or if its value
         // costs the store a guarantee, as an undersized quorum does.
         OptionKind::Count { .. } | OptionKind::Span { .. } => {
-            option.group == "Safety" || costs_a_claim(config, option, default)
+            option.is_safety() || costs_a_claim(config, option, default)
         }
         // A lower probability, such as that of message loss, makes an anomaly rarer but doesn't prevent it.
         OptionKind::Percent => false,

@@ -7,7 +7,7 @@
 use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, Key, Value};
-use kvs_process::store::Guarantee;
+use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Operation;
 use kvs_sim::check::{Anomaly, is_refused, successful_reply};
@@ -37,10 +37,47 @@ pub enum WriteEvidence {
 }
 
 /// A write that a read should have returned.
-pub(super) struct MissedWrite<'a> {
-    pub(super) key: &'a Key,
-    pub(super) write: usize,
-    pub(super) known: WriteEvidence,
+pub struct MissedWrite<'a> {
+    /// The key.
+    pub key: &'a Key,
+    /// The index of the write in the history.
+    pub write: usize,
+    /// The evidence that it had taken effect.
+    pub known: WriteEvidence,
+}
+
+impl<'a> MissedWrite<'a> {
+    /// Finds a write that the get with the index `read` has missed. This is cheap enough for every frame, because it
+    /// tries only two: the latest write that was confirmed before the get began, and the one that the last get saw.
+    pub fn by_read(operations: &'a [Operation], read: usize, config: &ClusterConfig) -> Option<Self> {
+        let get = operations.get(read)?;
+        let KVSOperation::Get(key) = get.op() else { return None };
+        // Such a store may drop a key by itself.
+        if config.values.evicts() && values_read(get, key)?.is_empty() {
+            return None;
+        }
+        // The result of any other write, such as an append, isn't in its request.
+        let is_plain = |write: &Operation| write_of(write, key).is_some();
+        if !operations.iter().filter(|write| write.op().writes(key)).all(is_plain) {
+            return None;
+        }
+
+        let earlier = &operations[..read];
+        let confirmed = earlier
+            .iter()
+            .rposition(|write| write.op().writes(key) && write.is_answered_by(get.called));
+        let last_get = earlier
+            .iter()
+            .rfind(|other| other.op() == get.op() && other.is_answered_by(get.called));
+        let seen = last_get.and_then(|last| earlier.iter().rposition(|write| has_seen(last, write)));
+
+        confirmed.into_iter().chain(seen).find_map(|write| {
+            let known = *real_time_evidence(operations, read, key, write).first()?;
+            // If the last get has found an older value than this one, it is that get that was stale.
+            let is_older = is_stale(operations, get, key, &operations[write], operations[write].called);
+            is_older.then_some(Self { key, write, known })
+        })
+    }
 }
 
 /// Finds a write to one of the `keys` that the anomaly's read should have seen, but didn't. If there are several, picks

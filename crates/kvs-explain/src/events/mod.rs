@@ -2,14 +2,11 @@
 //!
 //! An [`EventLog`] consists of [`Step`]s and the messages between them. Each points back to the step that caused it,
 //! by its index. A [`Recorder`] builds the log by replaying a run, so a search pays nothing for it.
-//!
-//! Four views select from a log: [`rounds`](crate::rounds) has the steps that the stage plays, [`path`](crate::path)
-//! sums up a request, [`fault`](crate::fault) a fault, and [`story`](crate::story) covers a whole run. The
-//! [`narrator`](crate::narrator) words what they have selected.
 
 mod obstacle;
 mod recorder;
 mod server;
+mod when;
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -25,11 +22,12 @@ use kvs_process::time::Time;
 use kvs_sim::world::Moment;
 use kvs_sim::{Fate, Input};
 
-pub use self::obstacle::Absence;
-pub(crate) use self::obstacle::{Obstacle, Shortfall, leader_after, successor_of, waits_of};
+pub use self::obstacle::{Absence, Obstacle, Shortfall};
+pub(crate) use self::obstacle::{successor_of, waits_of};
 pub(crate) use self::recorder::{Recorder, WORK_MAX};
 pub use self::server::contents;
 pub(crate) use self::server::{Change, HELD_BACK, Item, LogChange, LogVerb, ServerState};
+pub use self::when::When;
 
 /// Everything that happens in a stretch of a run.
 #[derive(Default)]

@@ -14,27 +14,34 @@ use kvs_sim::world::{MessageStatus, World};
 use super::{EventLog, MessageOutcome, ServerState, Transmission};
 
 /// What keeps a request from getting its reply.
-#[derive(Clone, PartialEq, Eq)]
-pub(crate) enum Obstacle {
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Obstacle {
+    /// A server waits.
     Wait(Box<Shortfall>),
     /// The request or its reply can't get from one node to the next.
     Unreachable {
+        /// The sender.
         from: NodeId,
+        /// The receiver.
         to: NodeId,
+        /// Why the receiver is out of reach.
         why: Absence,
-        /// Whether `from` is a client that keeps trying this server, although the store has several replicas.
-        is_sticky: bool,
         /// The client and the epoch of its shard map, if a newer map gives the key to other servers.
         outdated_map: Option<(NodeId, u32)>,
     },
 }
 
 /// A server's wait, with the servers that can't help to end it.
-#[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Shortfall {
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Shortfall {
+    /// The server that waits.
     pub server: NodeId,
+    /// What it waits for.
     pub wait: Wait,
+    /// The servers that haven't answered, and are out of its reach.
     pub absent: Vec<(NodeId, Absence)>,
+    /// Whether a server has answered, but is out of its reach by now.
+    pub has_lost_voter: bool,
 }
 
 /// Why one node can't get an answer from another.
@@ -54,7 +61,7 @@ pub enum Absence {
 
 /// How well an obstacle explains that a request is stuck. Later variants are better.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Weight {
+pub(crate) enum Weight {
     /// The wait may end by itself.
     OpenWait,
     Unreachable,
@@ -94,7 +101,6 @@ impl Obstacle {
                     from: sent.from,
                     to: sent.to,
                     why,
-                    is_sticky: false,
                     outdated_map: outdated_map(sent, world),
                 });
             }
@@ -122,7 +128,7 @@ impl Obstacle {
         best.cloned()
     }
 
-    fn weight(&self) -> Weight {
+    pub(crate) fn weight(&self) -> Weight {
         let Self::Wait(shortfall) = self else {
             return Weight::Unreachable;
         };
@@ -134,30 +140,9 @@ impl Obstacle {
         }
     }
 
-    /// Returns why the store can't get around the obstacle, or the empty string.
-    pub(crate) fn reason(&self, config: &ClusterConfig, world: &World) -> &'static str {
-        match self {
-            _ if self.is_loss_of_only_proxy(config, world) => {
-                "Clients send all requests to this one proxy, so it is a single point of failure."
-            }
-            Self::Wait(shortfall) => shortfall.wait.reason,
-            Self::Unreachable { outdated_map: None, .. } => "",
-            Self::Unreachable { .. } => "A client keeps its shard map until a server refuses one of its requests.",
-        }
-    }
-
-    /// Whether the store's only proxy is out of a client's reach, or is cut off from all other servers.
-    fn is_loss_of_only_proxy(&self, config: &ClusterConfig, world: &World) -> bool {
-        let Some(proxy) = config.only_proxy() else {
-            return false;
-        };
-        if let Self::Unreachable { from, to, why, .. } = *self
-            && (!config.is_server(from) || !config.is_server(to))
-        {
-            return why != Absence::Held && (from == proxy || to == proxy);
-        }
-        let mut others = config.server_ids().filter(|server| *server != proxy);
-        others.all(|server| world.is_cut(proxy, server) || world.is_cut(server, proxy))
+    /// Whether the obstacle stays for as long as the faults last.
+    pub(crate) fn is_lasting(&self) -> bool {
+        self.weight() > Weight::OpenWait
     }
 }
 
@@ -175,12 +160,8 @@ fn outdated_map(sent: &Transmission, world: &World) -> Option<(NodeId, u32)> {
 
 /// If a running server leads, but another one of its group does so in a later term, returns that one.
 pub(crate) fn successor_of(leader: NodeId, world: &World, config: &ClusterConfig) -> Option<NodeId> {
-    leader_after(term_led_by(leader, world)?, leader, world, config)
-}
-
-/// Returns the running server of the group of `member` that leads in the latest term, if that is later than `term`.
-pub(crate) fn leader_after(term: Term, member: NodeId, world: &World, config: &ClusterConfig) -> Option<NodeId> {
-    let group = config.groups().find(|group| group.contains(&member.0))?;
+    let term = term_led_by(leader, world)?;
+    let group = config.groups().find(|group| group.contains(&leader.0))?;
     let latest = group.map(NodeId).max_by_key(|server| term_led_by(*server, world))?;
     (term_led_by(latest, world) > Some(term)).then_some(latest)
 }
@@ -221,6 +202,9 @@ impl Shortfall {
             server,
             wait: wait.clone(),
             absent: Absence::among(&wait.missing(), server, world),
+            has_lost_voter: Absence::among(&wait.answered, server, world)
+                .iter()
+                .any(|(_, why)| *why != Absence::Held),
         }
     }
 

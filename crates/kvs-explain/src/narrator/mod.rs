@@ -7,11 +7,14 @@
 //! [`Paragraph`] joins clauses into sentences.
 
 pub(crate) mod changes;
-pub(crate) mod conclusion;
 pub(crate) mod inputs;
+mod lesson;
 pub(crate) mod messages;
 mod naming;
+mod narration;
 mod paragraph;
+pub(crate) mod requests;
+pub(crate) mod restart;
 mod trace;
 pub(crate) mod waits;
 
@@ -23,11 +26,13 @@ use kvs_process::process::{Mark, NodeId};
 use kvs_process::store::invariant::LossReason;
 use kvs_process::store::{ClusterConfig, Names, Role};
 use kvs_sim::Recording;
-use kvs_sim::words::{list, value_label};
+use kvs_sim::words::{capitalize, list};
 
+pub use self::inputs::describe_pattern;
 pub(crate) use self::messages::Quoting;
 pub(crate) use self::naming::Naming;
-pub(crate) use self::paragraph::Paragraph;
+pub use self::narration::{InsightWeight, Narration, Topic};
+pub(crate) use self::paragraph::{Paragraph, join};
 pub use self::trace::describe;
 use crate::events::{Change, ClientReport, EventLog, Excerpt, MessageOutcome, Step, Transmission, Trigger};
 
@@ -84,6 +89,11 @@ impl<'a> Narrator<'a> {
 
     pub(crate) fn paragraph(&self) -> Paragraph<'_> {
         Paragraph::new(&self.naming, self.config)
+    }
+
+    /// Begins a text with a capital letter, and replaces the IDs of nodes in it with their names.
+    fn sentence(&self, text: String) -> String {
+        self.naming.apply(&capitalize(text))
     }
 
     /// Tells some steps in their order.
@@ -202,14 +212,13 @@ impl<'a> Narrator<'a> {
     /// Says what a node has done because a safety rule is off, or because of another unsafe option.
     pub(crate) fn unguarded(&self, node: NodeId, mark: Mark) -> Option<String> {
         let (option, value) = self.config.options().find(|(option, _)| option.mark == Some(mark))?;
-        // The stage stands beside a form with labels, but a report is for people who type the names.
+        // A report is for people who type the names of options. On the stage, the form shows which one is changed.
         let condition = match (self.quoting, value) {
-            (Quoting::Brief, OptionValue::Switch(false)) => format!("With “{}” switched off", option.label),
-            (Quoting::Brief, _) => format!("With “{}” set to {}", option.label, value_label(option, value)),
-            (Quoting::Full, OptionValue::Switch(false)) => format!("Without the rule `{}`", option.name),
-            (Quoting::Full, _) => format!("With `{}={value}`", option.name),
+            (Quoting::Brief, _) => String::new(),
+            (Quoting::Full, OptionValue::Switch(false)) => format!("Without the rule `{}`, ", option.name),
+            (Quoting::Full, _) => format!("With `{}={value}`, ", option.name),
         };
-        Some(format!("{condition}, {} {}.", self.name(node), mark.0))
+        Some(format!("{condition}{} {}.", self.name(node), mark.0))
     }
 
     fn add_reports(&self, step: &Step, text: &mut Paragraph<'_>) {

@@ -100,6 +100,14 @@ impl<'a> Paragraph<'a> {
     }
 }
 
+/// Joins sentences, and leaves out the empty ones.
+pub(crate) fn join(sentences: impl IntoIterator<Item = impl AsRef<str>>) -> String {
+    let sentences: Vec<_> = sentences.into_iter().collect();
+    let mut texts: Vec<&str> = sentences.iter().map(|sentence| sentence.as_ref().trim()).collect();
+    texts.retain(|text| !text.is_empty());
+    texts.join(" ")
+}
+
 /// Puts a name before a clause, which may begin with a possessive: "'s timer fires".
 pub(super) fn with_subject(name: &str, clause: &str) -> String {
     let space = if clause.starts_with('\'') { "" } else { " " };

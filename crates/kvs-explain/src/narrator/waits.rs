@@ -19,7 +19,6 @@ pub(crate) fn obstacle(obstacle: &Obstacle, narrator: &Narrator<'_>) -> String {
             from,
             to,
             why,
-            is_sticky,
             outdated_map,
         } => {
             let absence = absence(&[*to], *why, narrator);
@@ -30,8 +29,6 @@ pub(crate) fn obstacle(obstacle: &Obstacle, narrator: &Narrator<'_>) -> String {
                 format!("{client} still uses shard map {epoch}, so the request goes to {to}, but {absence}.")
             } else if *why == Absence::Held {
                 format!("The message from {from} to {to} is held back.")
-            } else if *is_sticky {
-                format!("{from} only tries {to}, and {absence}.")
             } else {
                 format!("{from} can't reach {to}, because {absence}.")
             }
@@ -39,8 +36,14 @@ pub(crate) fn obstacle(obstacle: &Obstacle, narrator: &Narrator<'_>) -> String {
     }
 }
 
-fn lack(shortfall: &Shortfall, narrator: &Narrator<'_>) -> String {
-    let Shortfall { server, wait, absent } = shortfall;
+/// Says what a server needs, and what it can get.
+pub(super) fn lack(shortfall: &Shortfall, narrator: &Narrator<'_>) -> String {
+    let Shortfall {
+        server,
+        wait,
+        absent,
+        has_lost_voter,
+    } = shortfall;
     let mut text = need(wait, *server, narrator);
     if matches!(wait.need, Need::Answers(_)) && wait.among.len() > 1 {
         // Who can answer stays true while a server tries again and again. Who has answered may not.
@@ -56,20 +59,15 @@ fn lack(shortfall: &Shortfall, narrator: &Narrator<'_>) -> String {
             _ if servers.contains(server) => format!("only {} (counting itself)", servers.len()),
             _ => format!("only {}", servers.len()),
         };
-        text += &if is_hopeless {
+        text += &if is_hopeless && *has_lost_voter {
+            format!(", but can get {who}")
+        } else if is_hopeless {
             format!(", but {who} can answer")
         } else {
             format!(", and so far has {who}")
         };
     }
     format!("{text}.{}", absences(absent, narrator))
-}
-
-/// Says that a server has all that it needs, although some others are absent.
-pub(crate) fn enough(shortfall: &Shortfall, narrator: &Narrator<'_>) -> String {
-    let need = need(&shortfall.wait, shortfall.server, narrator);
-    let absent: Vec<NodeId> = shortfall.absent.iter().map(|(node, _)| *node).collect();
-    format!("{need}, so it can do without {}.", narrator.name_all(&absent))
 }
 
 /// If these servers are all out of everyone's reach for the same reason, says so: "Tokyo and Lima are down".
@@ -144,7 +142,18 @@ pub(crate) fn absences(absent: &[(NodeId, Absence)], narrator: &Narrator<'_>) ->
     text
 }
 
-fn absence(nodes: &[NodeId], why: Absence, narrator: &Narrator<'_>) -> String {
+/// Like [`absences`], for a sentence that has just spoken of all servers.
+pub(super) fn absences_of_all(absent: &[(NodeId, Absence)], narrator: &Narrator<'_>) -> String {
+    let is_common = |why| absent.len() > NAMED_MAX && absent.iter().all(|(_, other)| *other == why);
+    if is_common(Absence::BehindWall) {
+        " They are all beyond the wall.".into()
+    } else {
+        absences(absent, narrator)
+    }
+}
+
+/// Returns a clause such as "Tokyo and Lima are down".
+pub(super) fn absence(nodes: &[NodeId], why: Absence, narrator: &Narrator<'_>) -> String {
     // Other servers may be absent, too, which "6 servers are down" would seem to deny.
     let is_mixed = nodes
         .iter()

@@ -6,10 +6,11 @@ use alloc::vec::Vec;
 use kvs_process::message::Caption;
 use kvs_process::process::NodeId;
 use kvs_sim::words::capitalize;
-use kvs_sim::{Input, Links};
+use kvs_sim::{Fate, Input, Links};
 
 use super::lookahead::Lookahead;
-use crate::events::{Change, LogVerb, Trigger};
+use super::pills::pill_of;
+use crate::events::{Change, LogVerb, Transmission, Trigger};
 use crate::narrator::{Narrator, changes, inputs};
 
 const NOT_TOLD: &str = "No server is told. The others can only notice the silence.";
@@ -113,8 +114,27 @@ impl ActionNarrator<'_> {
                 Caption::new("Time runs again.").because("The waiting messages go on their way."),
             ),
             Input::Connect { .. } => ("move", plain),
-            Input::Message { .. } => ("network", plain),
+            Input::Message { fate, .. } => {
+                let caption = message.and_then(|message| self.interference(*fate, message));
+                ("network", caption.unwrap_or(plain))
+            }
             _ => ("change", plain),
+        }
+    }
+
+    /// Words the loss or the duplication of a message.
+    fn interference(&self, fate: Fate, sent: &Transmission) -> Option<Caption> {
+        let sender = self.narrator.name(sent.from);
+        let receiver = self.narrator.name(sent.to);
+        let message = format!("“{}” from {sender} to {receiver}", pill_of(&sent.message).text);
+        match fate {
+            Fate::Drop => {
+                Some(Caption::new(format!("The network loses {message}.")).because("Neither of them is told."))
+            }
+            Fate::Duplicate => Some(
+                Caption::new(format!("The network duplicates {message}.")).because("Each copy travels on its own."),
+            ),
+            _ => None,
         }
     }
 

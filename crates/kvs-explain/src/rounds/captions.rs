@@ -8,9 +8,10 @@ use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Caption, Message, RoundContext, Tone};
-use kvs_process::model::{KVSOperation, KVSResponse};
+use kvs_process::model::{KVSOperation, Response};
 use kvs_process::process::NodeId;
 use kvs_process::store::Role;
+use kvs_sim::words::capitalize;
 
 use super::actions::ActionNarrator;
 use super::facts::{Fact, FactFinder, Facts};
@@ -19,9 +20,8 @@ use super::lookahead::Lookahead;
 use super::pills::pill_of;
 use super::reasons::reason;
 use super::selection::{Draft, Subject};
-use super::when::When;
-use crate::events::{Absence, Change, Step, Transmission, Trigger};
-use crate::narrator::{Narrator, Quoting, changes, messages, waits};
+use crate::events::{Absence, Change, Step, Transmission, Trigger, When};
+use crate::narrator::{Narrator, Quoting, changes, messages, requests, waits};
 
 /// The words of a round, and what they rest on.
 pub(super) struct Wording {
@@ -126,12 +126,12 @@ impl<'a> RoundNarrator<'a> {
         let completion = finder.completion();
         let lead = self.lead(finder.draft, finder.last_completion());
         let sent = &self.lookahead.log.messages[lead];
-        let is_client_traffic = !self.lookahead.config().is_server(sent.from) && sent.message.as_request().is_some();
+        let is_from_client = !self.lookahead.config().is_server(sent.from);
 
         let (mut caption, fact) = if is_duplicate(sent) {
             (self.duplicate(sent), finder.decision())
-        } else if is_client_traffic {
-            let caption = self.request(finder.draft, lead);
+        } else if is_from_client && let Some(request) = sent.message.as_request() {
+            let caption = self.request(finder.draft, lead, &request.op);
             let fact = match finder.destination() {
                 _ if sent.is_retry || caption.is_decisive => None,
                 None if caption.reason.is_empty() => finder.wait(),
@@ -147,12 +147,16 @@ impl<'a> RoundNarrator<'a> {
         } else {
             let caption = self.peer_messages(finder.draft, lead, completion.is_some());
             let is_refusal = pill_of(&sent.message).tone == Tone::No;
+            let refusers_reason = finder.decision_behind(lead).filter(|_| is_refusal);
             let fact = if caption.reason.is_empty() {
-                finder.decision().or(completion).or_else(|| finder.wait())
+                refusers_reason
+                    .or_else(|| finder.decision())
+                    .or(completion)
+                    .or_else(|| finder.wait())
             } else if caption.is_decisive {
                 None
             } else if is_refusal && finder.draft.members.len() == 1 {
-                finder.decision_behind(lead)
+                refusers_reason
             } else {
                 finder.telling_decision()
             };
@@ -196,7 +200,7 @@ impl<'a> RoundNarrator<'a> {
     fn is_decided_by(&self, losses: &Facts, draft: &Draft) -> bool {
         let is_hopeless = losses
             .iter()
-            .any(|(_, fact)| fact.shortfall().is_some_and(|lack| lack.is_hopeless()));
+            .any(|(_, fact)| matches!(fact, Fact::Lacks(lack) if lack.is_hopeless()));
         let last = draft.members.last().map(|member| member.message);
         let is_lost = |message: usize| self.lookahead.losses.contains_key(&message);
         let is_dead_end = draft.members.iter().all(|member| is_lost(member.message))
@@ -232,7 +236,7 @@ impl<'a> RoundNarrator<'a> {
         Caption::new(format!("{receiver} gets “{pill}” a second time.")).because("The network has duplicated it.")
     }
 
-    fn request(&self, draft: &Draft, message: usize) -> Caption {
+    fn request(&self, draft: &Draft, message: usize, op: &KVSOperation) -> Caption {
         let log = &self.lookahead.log;
         let sent = &log.messages[message];
         let client = self.narrator.name(sent.from);
@@ -259,11 +263,7 @@ impl<'a> RoundNarrator<'a> {
             [only] => format!("{}, via {server}", self.narrator.name(log.messages[only.message].to)),
             _ => server.into(),
         };
-        let headline = match sent.message.as_request().map(|request| &request.op) {
-            Some(KVSOperation::Put(key, value)) => format!("{client} sends {key} = {value} to {server}."),
-            Some(KVSOperation::Get(key)) => format!("{client} sends a read of {key} to {server}."),
-            _ => format!("{client} sends {} to {server}.", sent.message.label().quoted()),
-        };
+        let headline = format!("{client} {}.", requests::sending(op, &server));
         if sending.is_some_and(|step| step.ends_operation() && step.message().is_none()) {
             return Caption::new(headline)
                 .because(format!("{client} has given up on the request before this one."))
@@ -296,13 +296,20 @@ impl<'a> RoundNarrator<'a> {
             }
             Message::Redirect { to: None, .. } => format!("{server} tells {client} to try another server."),
             _ => {
-                let result = &sent.message.as_response()?.result;
-                if result.refusal().is_some() {
+                let Response { id, result, .. } = &**sent.message.as_response()?;
+                if let Some(refusal) = result.refusal() {
                     let caption = Caption::new(format!("{server} refuses {client}'s request."));
-                    return Some(caption.because(format!("It replies {}.", result.quoted())));
+                    return Some(caption.because(capitalize(format!("{refusal}."))));
                 }
-                let op = self.lookahead.owner(message).map(|request| &request.op);
-                format!("{server} {}.", answer(client, op, result))
+                // A client library may have sent another request than the user has made.
+                let earlier = self.lookahead.log.messages[..message].iter();
+                let request = earlier
+                    .filter_map(|sent| sent.message.as_request())
+                    .rfind(|request| request.id == *id);
+                format!(
+                    "{server} {}.",
+                    requests::answering(client, request.map(|request| &request.op), result)
+                )
             }
         };
         Some(Caption::new(headline))
@@ -313,7 +320,9 @@ impl<'a> RoundNarrator<'a> {
         let sent = &messages[lead];
         let mut copies = vec![lead];
         for member in draft.members.iter().filter(|member| !member.is_forwarded) {
-            if messages[member.message].from == sent.from {
+            // One broadcast may have different contents for its receivers, such as an entry and a mere heartbeat.
+            let other = &messages[member.message];
+            if other.from == sent.from && pill_of(&other.message).text == pill_of(&sent.message).text {
                 copies.push(member.message);
             }
         }
@@ -381,17 +390,5 @@ impl<'a> RoundNarrator<'a> {
         let receiver = self.narrator.name(sent.to);
         let pill = pill_of(&sent.message).text;
         Some(format!("{sender} answers {receiver} with “{pill}”."))
-    }
-}
-
-/// Returns the clause in which a server gives a client the result of an operation.
-fn answer(client: &str, op: Option<&KVSOperation>, result: &KVSResponse) -> String {
-    match op {
-        Some(KVSOperation::Put(..)) if result.is_confirmation() => format!("confirms {client}'s write"),
-        Some(KVSOperation::Get(key)) if result.values() == Some(&[]) => {
-            format!("tells {client} that {key} has no value")
-        }
-        Some(KVSOperation::Get(key)) if result.values().is_some() => format!("tells {client} that {key} is {result}"),
-        _ => format!("replies {} to {client}", result.quoted()),
     }
 }

@@ -8,8 +8,7 @@ use kvs_process::status::{Blocked, EntryState, ServerRole, Term, Wait};
 
 use super::lookahead::Lookahead;
 use super::selection::Draft;
-use super::when::When;
-use crate::events::{Absence, Change, Shortfall, Step};
+use crate::events::{Absence, Change, Shortfall, Step, When};
 
 /// A claim about the run at one of its steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -23,8 +22,8 @@ pub enum Fact {
         /// Why the receiver is out of reach. `None` if the network has only lost this one message.
         why: Option<Absence>,
     },
-    /// A server has this wait, and these of the servers that it counts on are out of its reach.
-    Lacks(NodeId, Wait, Vec<(NodeId, Absence)>),
+    /// A server has a wait, and some of the servers that it counts on are out of its reach.
+    Lacks(Shortfall),
     /// A server has this wait.
     Waits(NodeId, Wait),
     /// The step has brought the last answer for this wait of a server.
@@ -43,16 +42,6 @@ pub enum Fact {
     AnswersAlone(NodeId),
     /// A client has picked this server because the key belongs to its shard.
     Owns(NodeId, Key),
-}
-
-impl Fact {
-    /// Returns the contents of a [`Lacks`](Self::Lacks).
-    pub(super) fn shortfall(&self) -> Option<Shortfall> {
-        let Self::Lacks(server, wait, absent) = self.clone() else {
-            return None;
-        };
-        Some(Shortfall { server, wait, absent })
-    }
 }
 
 pub(super) type Facts = Vec<(When, Fact)>;
@@ -90,8 +79,8 @@ impl<'a> FactFinder<'a> {
             if facts.iter().all(|(_, known)| *known != lost) {
                 facts.push((loss.when, lost));
             }
-            if let Some(Shortfall { server, wait, absent }) = loss.shortfall.clone() {
-                shortfall = Some((loss.when, Fact::Lacks(server, wait, absent)));
+            if let Some(lack) = &loss.shortfall {
+                shortfall = Some((loss.when, Fact::Lacks(lack.clone())));
             }
         }
         facts.extend(shortfall);

@@ -15,14 +15,13 @@ use kvs_sim::{Recording, Replay, WorkMeter};
 
 use super::pills::pill_of;
 use super::tally::Tallies;
-use super::when::When;
 use crate::anomaly::follows_rules;
 use crate::events::{
-    Absence, Change, ClientReport, EventLog, MessageOutcome, Recorder, Shortfall, Step, Transmission, Trigger,
+    Absence, Change, ClientReport, EventLog, MessageOutcome, Recorder, Shortfall, Step, Transmission, Trigger, When,
     successor_of,
 };
-use crate::fault::remarks;
-use crate::narrator::{Narrator, Quoting};
+use crate::lesson::{Ending, EndingWatch};
+use crate::narrator::restart;
 
 /// The store has settled once it has made no progress for this long, unless it says that it reacts more slowly.
 const QUIET: Span = Span::from_secs(4);
@@ -85,6 +84,8 @@ pub(super) struct Lookahead<'a> {
     pub follows_rules: bool,
     /// The moment up to which the run has been simulated.
     pub end: Replay,
+    /// How the episode ends, if that was watched.
+    pub ending: Ending,
 }
 
 impl<'a> Lookahead<'a> {
@@ -94,6 +95,7 @@ impl<'a> Lookahead<'a> {
         crashed: &[(NodeId, Replay)],
         recording: &'a Recording,
         until: Option<Time>,
+        mut watch: Option<EndingWatch<'a>>,
     ) -> Self {
         let start = When::after(&replay);
         let mut recorder = Recorder::new(replay.clone(), recording);
@@ -112,23 +114,34 @@ impl<'a> Lookahead<'a> {
             has_traffic: recording.has_traffic(start.time),
             follows_rules: follows_rules(&recording.config),
             end: replay,
+            ending: Ending::Open,
         };
         for server in &recorder.servers {
             if recorder.world().is_up(server.id) {
                 lookahead.tallies.start_with(server.id, &server.waits, start);
             }
         }
-        lookahead.run(&mut recorder, until);
+        let mut work = WorkMeter::default();
+        let settled = lookahead.run(&mut recorder, until, watch.as_mut(), &mut work);
+        if let Some(watch) = watch {
+            lookahead.ending = watch.finish(&recorder, settled, work);
+        }
         lookahead.end = recorder.replay;
         lookahead.log = recorder.log;
         lookahead
     }
 
-    fn run(&mut self, recorder: &mut Recorder<'_>, until: Option<Time>) {
+    /// Returns the time up to which nothing more happens, or `None` if that takes too much work.
+    fn run(
+        &mut self,
+        recorder: &mut Recorder<'_>,
+        until: Option<Time>,
+        mut watch: Option<&mut EndingWatch<'_>>,
+        work: &mut WorkMeter,
+    ) -> Option<Time> {
         let quiet = self.config().reacts_within().map_or(QUIET, |span| span.max(QUIET));
         let last_input = self.recording.inputs().last().map(|(at, _)| at.time);
         let mut last_progress = last_input.unwrap_or(Time::ZERO);
-        let mut work = WorkMeter::default();
         let mut outstanding: Vec<usize> = Vec::new();
 
         for _ in 0..EVENTS_MAX {
@@ -137,23 +150,29 @@ impl<'a> Lookahead<'a> {
             } else {
                 quiet
             };
-            if !recorder.has_step_by(until.unwrap_or(last_progress + patience)) {
-                break;
+            let horizon = until.unwrap_or(last_progress + patience);
+            if !recorder.has_step_by(horizon) {
+                return Some(horizon);
             }
-            let Some(added) = recorder.advance_within(&mut work) else {
-                break;
-            };
+            if let Some(watch) = &mut watch {
+                watch.before_step(recorder);
+            }
 
-            for index in added {
+            for index in recorder.advance_within(work)? {
                 self.note_step(index, recorder);
-                if self.notes[index].effect == Effect::Progress {
+                let makes_progress = self.notes[index].effect == Effect::Progress;
+                if makes_progress {
                     last_progress = last_progress.max(recorder.world().now());
+                }
+                if let Some(watch) = &mut watch {
+                    watch.after_step(index, recorder, makes_progress);
                 }
             }
             outstanding.extend(self.owners.len()..recorder.log.messages.len());
             self.note_owners(&recorder.log);
             self.note_losses(&mut outstanding, recorder);
         }
+        None
     }
 
     pub(super) fn config(&self) -> &'a ClusterConfig {
@@ -227,11 +246,7 @@ impl<'a> Lookahead<'a> {
 
     fn remark_on_restart(&self, step: &Step, recorder: &Recorder<'_>) -> Option<String> {
         let Trigger::Boot = step.trigger else { return None };
-        remarks::on(
-            step,
-            recorder,
-            &Narrator::new(&recorder.log, self.recording, Quoting::Brief),
-        )
+        restart::remark(step, recorder, self.config())
     }
 
     /// Finds the owners of the messages that are new in the log.

@@ -3,7 +3,7 @@
 //! A [`Round`] is a broadcast, the replies to one, a timeout, or something that the user does. An [`Episode`] has all
 //! rounds from an action of the user until the store has settled.
 //!
-//! 1. `lookahead` simulates the run, and notes what each step achieves.
+//! 1. `lookahead` simulates the run, and notes what each step achieves, and how the episode ends.
 //! 2. `grouping` puts each message into a group, and `selection` keeps the groups that are worth a round.
 //! 3. `facts` finds what decides each round, and `reasons` words that.
 //! 4. `captions` adds the headline: the store's own, a common one, or one from `actions`.
@@ -21,7 +21,6 @@ mod reasons;
 mod selection;
 mod tally;
 mod updates;
-mod when;
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -40,10 +39,8 @@ pub use self::pills::pill_of;
 use self::selection::{Draft, Subject};
 pub use self::tally::Tally;
 pub use self::updates::{Cell, Update, UpdateKind};
-pub use self::when::When;
-pub use crate::events::Absence;
-use crate::events::Change;
-use crate::fault::FaultStory;
+use crate::events::{Change, When};
+use crate::lesson::{Ending, EndingWatch, FaultEnding};
 
 /// The rounds that follow an action of the user, assuming that the run gets no inputs other than the recorded ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -56,6 +53,8 @@ pub struct Episode {
     pub updates: Vec<Update>,
     /// The [number of steps](Replay::progress) up to which the run has been simulated.
     pub last_step: u64,
+    /// How it ends for the clients.
+    pub ending: Ending,
 }
 
 /// One step of an [`Episode`], with one caption.
@@ -127,7 +126,7 @@ pub enum FlightKind {
 impl Episode {
     /// Whether an input is followed by rounds of its own.
     pub fn begins_with(input: &Input) -> bool {
-        FaultStory::begins_with(input)
+        FaultEnding::follows(input)
             || matches!(
                 input,
                 Input::Call { .. } | Input::View { .. } | Input::Fire { .. } | Input::ByHand(false)
@@ -140,7 +139,20 @@ impl Episode {
     /// `crashed` has a replay of the run from right before each crash whose server is still down. With it, a round can
     /// say what a server that restarts has lost.
     pub fn find(replay: Replay, crashed: &[(NodeId, Replay)], recording: &Recording) -> Self {
-        let lookahead = Lookahead::record(replay, crashed, recording, None);
+        let last = recording
+            .inputs()
+            .iter()
+            .rposition(|(_, input)| Self::begins_with(input));
+        let watch = last.map(|last| EndingWatch::new(recording, replay.inputs_done(), last));
+        Self::from_lookahead(Lookahead::record(replay, crashed, recording, None, watch))
+    }
+
+    /// Like [`find`](Self::find), but leaves the ending open. That saves trying requests after a fault.
+    pub fn without_ending(replay: Replay, crashed: &[(NodeId, Replay)], recording: &Recording) -> Self {
+        Self::from_lookahead(Lookahead::record(replay, crashed, recording, None, None))
+    }
+
+    fn from_lookahead(lookahead: Lookahead<'_>) -> Self {
         let drafts = selection::select(&lookahead);
 
         let mut narrator = RoundNarrator::new(&lookahead);
@@ -156,6 +168,7 @@ impl Episode {
             updates: updates::all(&lookahead.log),
             last_step: lookahead.end.progress(),
             tallies: lookahead.tallies.into_history(),
+            ending: lookahead.ending,
         }
     }
 

@@ -9,7 +9,7 @@ use kvs_sim::words::term_words;
 
 use super::facts::{Fact, Facts};
 use crate::events::{Absence, Shortfall};
-use crate::narrator::{Narrator, changes, conclusion, waits};
+use crate::narrator::{Narrator, changes, join, waits};
 
 /// Words the facts of a round. There is more than one only if messages are lost, or a leader steps down.
 pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
@@ -21,7 +21,9 @@ pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
             Fact::Lost { to, why: None, .. } => unlucky.push(*to),
             Fact::Lost { to, why: Some(why), .. } if absent.contains(&(*to, *why)) => {}
             Fact::Lost { to, why: Some(why), .. } => absent.push((*to, *why)),
-            Fact::Lacks(server, wait, absent) if !unlucky.is_empty() => {
+            Fact::Lacks(Shortfall {
+                server, wait, absent, ..
+            }) if !unlucky.is_empty() => {
                 // Lost messages may be sent again, so they neither doom a wait, nor leave it with enough answers.
                 let is_out = |node: &&NodeId| unlucky.contains(node) || absent.iter().any(|(other, _)| other == *node);
                 let left = wait.among.len() - wait.among.iter().filter(is_out).count();
@@ -36,7 +38,7 @@ pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
                     _ => sentence(fact, narrator),
                 };
             }
-            other => rest = conclusion::join([rest, sentence(other, narrator)]),
+            other => rest = join([rest, sentence(other, narrator)]),
         }
     }
 
@@ -52,12 +54,10 @@ pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
 fn sentence(fact: &Fact, narrator: &Narrator<'_>) -> String {
     let needs = |server: &NodeId, wait: &Wait| waits::awaited(wait, *server, narrator);
     match fact {
-        Fact::Lacks(server, wait, _) => match fact.shortfall().filter(Shortfall::is_hopeless) {
-            Some(_) => format!("So {} can't get {}.", narrator.name(*server), needs(server, wait)),
-            None if matches!(wait.need, Need::Answers(needed) if needed < wait.among.len()) => {
-                format!("But {} are enough.", needs(server, wait))
-            }
-            None => format!("{} needs {}.", narrator.name(*server), needs(server, wait)),
+        Fact::Lacks(lack @ Shortfall { server, wait, .. }) => match wait.need {
+            _ if lack.is_hopeless() => format!("So {} can't get {}.", narrator.name(*server), needs(server, wait)),
+            Need::Answers(needed) if needed < wait.among.len() => format!("But {} are enough.", needs(server, wait)),
+            _ => format!("{} needs {}.", narrator.name(*server), needs(server, wait)),
         },
         Fact::Waits(server, wait) => waits::need(wait, *server, narrator) + ".",
         Fact::Completes(server, wait) => waits::needed(wait, *server, narrator),

@@ -15,8 +15,7 @@ use kvs_sim::Input;
 use super::grouping::{self, Group, Member, is_duplicate};
 use super::lookahead::{Effect, Lookahead};
 use super::pills::pill_of;
-use super::when::When;
-use crate::events::{Change, ClientReport, EventLog, Step, Trigger};
+use crate::events::{Change, ClientReport, EventLog, Step, Trigger, When};
 
 /// The most rounds of an episode. These already take two minutes to watch.
 const ROUNDS_MAX: usize = 60;

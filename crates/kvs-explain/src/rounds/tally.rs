@@ -10,8 +10,7 @@ use kvs_process::data::SortedMap;
 use kvs_process::process::NodeId;
 use kvs_process::status::{Need, Wait};
 
-use super::when::When;
-use crate::events::{Change, Step};
+use crate::events::{Change, Step, When};
 
 /// The answers that a server has for one of its [waits](Wait).
 #[derive(Clone, Debug, PartialEq, Eq)]

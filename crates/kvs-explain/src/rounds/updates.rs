@@ -7,8 +7,7 @@ use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
 use kvs_process::status::{EntryState, LogEntry};
 
-use super::when::When;
-use crate::events::{Change, EventLog, LogVerb};
+use crate::events::{Change, EventLog, LogVerb, When};
 
 /// A change of one part of a server.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,17 +3,16 @@
 //! Time then stands still, so the usual commands change their meaning: inputs are a move, a step goes from one move to
 //! the next, and playing hands the run back to the clock.
 
-use kvs_explain::consequence::{Choice, Consequence, describe_blind_spot};
-use kvs_explain::path::RequestPath;
+use kvs_explain::Narration;
+use kvs_explain::lesson::{Consequence, Ending, RequestEnding};
 use kvs_explain::rounds::{Answer, Episode};
-use kvs_process::message::Caption;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input, TICK, Timeout};
 
 use super::editing::UndoStacks;
 use super::timeline::SeekTarget;
-use super::{Changes, CommandError, Ending, Player};
+use super::{Changes, CommandError, Player};
 use crate::Command;
 
 /// With more nodes than this, none is offered a timeout, because each takes a few trial moves.
@@ -22,30 +21,12 @@ const TIMEOUTS_NODES_MAX: usize = 30;
 /// The run after a move of a reader who is the network.
 pub struct Position {
     /// The answer to the move: what has happened, and why.
-    pub caption: Caption,
-    /// A fact that no single server knows, as Markdown.
-    pub insight: Option<String>,
-    /// How much that fact adds to the picture.
-    pub insight_weight: InsightWeight,
-    /// Why the store waits as it has in this move, in the store's words. It may be empty.
-    pub principle: String,
+    pub(super) narration: Narration,
     /// The timers that the reader can make expire, at most one for each node.
     pub timeouts: Vec<Timeout>,
     pub(super) episode: Episode,
     /// The number of steps up to this position.
     progress: u64,
-}
-
-/// How much an insight adds to the picture.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum InsightWeight {
-    /// It lists what the cards show, such as the replicas' different values.
-    OnCards,
-    /// It says what is still open, such as a value that isn't chosen yet.
-    Minor,
-    /// It is a turning point, such as a value that is chosen, or a write that is lost.
-    #[default]
-    Major,
 }
 
 impl Player {
@@ -231,20 +212,15 @@ impl Player {
         let crashed = self.replays_before_crashes(replay.inputs_done()..self.inputs_done(), &replay);
         let answer = Answer::find(replay, &crashed, &recording, instant);
 
-        let (insight, insight_weight) = self.find_insight();
-        let mut position = Position {
-            caption: answer.caption,
-            insight,
-            insight_weight,
-            principle: answer.principle.into(),
+        let ending = self.request_ending_at(instant).map_or(Ending::Open, Ending::Request);
+        let lesson = self.lesson_of(&ending, None);
+        let hidden = self.consequences(|run| Vec::from_iter(Consequence::of_moment(run, self.sim())));
+        self.position = Some(Position {
+            narration: answer.narrate(&lesson, hidden.first(), self.recording(), self.world()),
             timeouts: self.find_timeouts(),
             episode: answer.episode,
             progress: self.progress(),
-        };
-        if let Some(path) = self.path_ending_at(instant) {
-            self.conclude_request(path, &mut position);
-        }
-        self.position = Some(position);
+        });
     }
 
     /// Returns the timers that the reader can fire. A large cluster gets none: see [`TIMEOUTS_NODES_MAX`].
@@ -256,51 +232,14 @@ impl Player {
         nodes.filter_map(|node| self.sim().timeout(node)).collect()
     }
 
-    /// Returns the path of the request that has ended in the move at this instant, if one has.
-    fn path_ending_at(&self, instant: Time) -> Option<RequestPath> {
+    /// Returns the request that has ended in the move at this instant, if one has.
+    fn request_ending_at(&self, instant: Time) -> Option<RequestEnding> {
         let mut operations = self.history().latest(instant);
         let operation = operations.find(|operation| operation.ended.as_ref().is_some_and(|end| end.at == instant))?;
         let call = self.past_inputs().iter().rposition(|(at, input)| {
             let is_its_call = matches!(input, Input::Call { client, .. } if *client == operation.client());
             is_its_call && at.time <= operation.called
         })?;
-        self.request_path(call)
-    }
-
-    /// Adds to a position why a request has ended as it has, and what its client can't see in the reply.
-    fn conclude_request(&self, path: RequestPath, position: &mut Position) {
-        position.principle.clone_from(&path.reason);
-        if path.reply.is_some() && !path.conclusion.cause.is_empty() {
-            position.caption.reason.clone_from(&path.conclusion.cause);
-        }
-        if let Some((consequence, conclusion)) = self.find_consequence(&Ending::Request(path)) {
-            if !consequence.fits_principle() {
-                position.principle.clear();
-            }
-            position.insight.take_if(|insight| insight.ends_with(&conclusion.cause));
-            position.caption = Caption::new(conclusion.result).because(conclusion.cause);
-        }
-    }
-
-    fn find_insight(&self) -> (Option<String>, InsightWeight) {
-        let recording = self.recording();
-        if let Some(choice) = Choice::find(recording, self.progress()) {
-            let weight = match choice {
-                Choice::Open { .. } => InsightWeight::Minor,
-                _ => InsightWeight::Major,
-            };
-            return (Some(choice.describe(recording)), weight);
-        }
-
-        let Some(consequence) = self.look_for_consequence(|run| Consequence::of_moment(run, self.sim())) else {
-            return (describe_blind_spot(recording, self.world()), InsightWeight::Minor);
-        };
-        let weight = match consequence {
-            Consequence::Disagreement {
-                is_rumor_dead: false, ..
-            } => InsightWeight::OnCards,
-            _ => InsightWeight::Major,
-        };
-        (Some(consequence.describe(recording, self.world())), weight)
+        RequestEnding::find(self.timeline.replay_before_input(call)?, self.recording())
     }
 }

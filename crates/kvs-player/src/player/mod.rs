@@ -5,6 +5,7 @@
 //! - `timeline` owns the replay, along with its keyframes, trace and statistics.
 //! - `playback` sets the pace, which depends on whether the messages in flight are `routine`.
 //! - `follow` plays the latest request or fault, one round at a time.
+//! - `narration` has the words for the current moment.
 //! - `by_hand` stops time while the reader is the network.
 //! - `anomalies` pauses the run when it violates a guarantee.
 //! - `editing` applies inputs and replaces runs, with undo and redo.
@@ -17,6 +18,7 @@ mod editing;
 mod fingerprint;
 mod follow;
 mod keyframes;
+mod narration;
 mod playback;
 mod recent_writes;
 mod replay_state;
@@ -33,7 +35,6 @@ mod window;
 use std::cell::{Ref, RefCell};
 use std::sync::Arc;
 
-use kvs_explain::consequence::Consequence;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names, Node, OptionError};
 use kvs_process::time::{Span, Time};
@@ -43,12 +44,12 @@ use kvs_sim::{Input, Operation, RecentHistory, Recording, Refusal, Sim, TraceEnt
 
 use self::anomalies::{ClaimCheck, DismissedViolation};
 pub use self::anomalies::{Criterion, ViolationStop, violations};
-pub use self::by_hand::{InsightWeight, Position};
+pub use self::by_hand::Position;
 pub use self::changes::Changes;
 use self::editing::{RecordingTail, ReplacedRun, UndoStacks};
 pub use self::fingerprint::Fingerprint;
 use self::follow::{Arrival, Follower};
-pub use self::follow::{Ending, FlightPhase, Followed, Following, Lesson, ShownFlight, VANISHING_MS};
+pub use self::follow::{FlightPhase, Followed, Following, ShownFlight, VANISHING_MS};
 pub use self::recent_writes::{ClientWrite, RecentWrites, is_open_traffic};
 pub use self::routed_message::{LOSS_SHOWN, LostMessage, RoutedMessage, recent_losses};
 use self::routine::DeliveryPreviews;
@@ -62,8 +63,6 @@ use crate::command::{Command, Speed};
 
 /// How far a seek may go beyond the latest time simulated so far.
 const SEEK_AHEAD_MAX: Span = Span::from_secs(600);
-/// How many calls and returns explain a moment of a run whose beginning was dropped from memory.
-const RECENT_EVENTS: usize = 1_000;
 /// The default for [`Player::set_work_limit`].
 const DEFAULT_WORK_LIMIT: u64 = 1_000_000;
 
@@ -397,32 +396,6 @@ impl Player {
             self.timeline.history_events(),
             self.past_inputs(),
         ))
-    }
-
-    /// Looks for a consequence in the run so far, or in its latest operations if the older ones were dropped.
-    fn look_for_consequence(&self, find: impl FnOnce(&CheckedRun<'_>) -> Option<Consequence>) -> Option<Consequence> {
-        if let Some(run) = self.checked_run() {
-            return find(&run);
-        }
-
-        let end = self.timeline.history_events();
-        let recent = self.history().excerpt(end.saturating_sub(RECENT_EVENTS)..end);
-        let events = recent.events().len();
-        let consequence = find(&CheckedRun::new(
-            self.config(),
-            self.world(),
-            &recent,
-            events,
-            self.past_inputs(),
-        ))?;
-
-        // A dropped write may explain what looks wrong here. The live check has seen all writes, so it must agree.
-        let needs_anomaly = matches!(
-            consequence,
-            Consequence::LostWrite { .. } | Consequence::StaleRead { .. } | Consequence::NonMonotonicRead { .. }
-        );
-        let has_anomaly = self.latest_anomaly().map(|anomaly| anomaly.at) >= Some(recent.operations().first()?.called);
-        (has_anomaly || !needs_anomaly).then_some(consequence)
     }
 
     /// Returns a node's state before the last event or input.

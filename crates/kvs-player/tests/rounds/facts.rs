@@ -5,7 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use kvs_explain::rounds::{Absence, Episode, Fact, Flight, Round, Tally, pill_of};
+use kvs_explain::rounds::{Episode, Fact, Flight, Round, Tally, pill_of};
+use kvs_explain::{Absence, Shortfall};
 use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
@@ -112,7 +113,9 @@ impl Evidence {
                 };
                 events.iter().any(is_this_loss) && *why == absence(world, *from, *to)
             }
-            Fact::Lacks(server, wait, absent) => {
+            Fact::Lacks(Shortfall {
+                server, wait, absent, ..
+            }) => {
                 let missing = wait.among.iter().filter(|other| !wait.answered.contains(other));
                 let expected = missing.filter_map(|other| Some((*other, absence(world, *server, *other)?)));
                 waits(world, *server).contains(wait) && expected.eq(absent.iter().copied())
@@ -267,7 +270,7 @@ impl Evidence {
         }
 
         for (when, fact) in &round.facts {
-            if let Fact::Lacks(server, wait, _) = fact
+            if let Fact::Lacks(Shortfall { server, wait, .. }) = fact
                 && let Need::Answers(needed) = wait.need
             {
                 let world = &self.snapshots[&when.progress].world;
@@ -280,7 +283,7 @@ impl Evidence {
     }
 }
 
-fn waits(world: &World, node: NodeId) -> Vec<Wait> {
+pub(super) fn waits(world: &World, node: NodeId) -> Vec<Wait> {
     match &**world.node(node) {
         Node::Server(server) => server.waits(node),
         _ => Vec::new(),
@@ -288,7 +291,7 @@ fn waits(world: &World, node: NodeId) -> Vec<Wait> {
 }
 
 /// Says why one node can't talk to another, by the transitive closure of the links that work in some direction.
-fn absence(world: &World, from: NodeId, to: NodeId) -> Option<Absence> {
+pub(super) fn absence(world: &World, from: NodeId, to: NodeId) -> Option<Absence> {
     if !world.is_up(to) {
         return Some(Absence::Down);
     }

@@ -1,7 +1,10 @@
 //! The player follows each request and each fault round by round.
 
+mod audit;
+mod endings;
 mod facts;
 mod pace;
+mod random_play;
 
 use kvs_player::{Command, Followed, Following, Player, statements};
 use kvs_sim::check::play;
@@ -46,7 +49,7 @@ fn watch(player: &mut Player) -> Vec<(String, f64)> {
     while let Some(followed) = player.followed().filter(|followed| followed.round().is_some()) {
         match shown.last_mut() {
             Some((index, _, ms)) if *index == followed.round_index => *ms += FRAME_MS,
-            _ => shown.push((followed.round_index, followed.caption(), FRAME_MS)),
+            _ => shown.push((followed.round_index, player.narration().unwrap().to_string(), FRAME_MS)),
         }
         play_frame(player);
     }

@@ -120,6 +120,14 @@ pub const fn option(name: &'static str, label: &'static str) -> OptionSpec {
 }
 
 impl OptionSpec {
+    /// The group of the options that a store's guarantees depend on.
+    pub const SAFETY: &'static str = "Safety";
+
+    /// Whether the option is in the group [`SAFETY`](Self::SAFETY).
+    pub fn is_safety(&self) -> bool {
+        self.group == Self::SAFETY
+    }
+
     const fn in_group(group: &'static str) -> Self {
         Self {
             name: "",

@@ -8,7 +8,7 @@ use alloc::boxed::Box;
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use crate::model::RequestId;
+use crate::model::{Key, RequestId};
 use crate::node_id::NodeId;
 
 /// Something that a server can't do yet, with what it needs first.
@@ -42,6 +42,8 @@ pub struct Wait {
     pub answered: Vec<NodeId>,
     /// The requests that can't go on until the wait ends.
     pub blocked: Blocked,
+    /// The key whose write the wait keeps from readers, if there is one.
+    pub key: Option<Key>,
     /// Why the protocol waits, in a sentence or two. It may be empty.
     pub reason: &'static str,
     /// The wait whose end has led to this one, with its answers. A wait that begins and ends in one step is never
@@ -93,6 +95,7 @@ impl Wait {
             label: String::new(),
             answered: Vec::new(),
             blocked: Blocked::Requests(Vec::new()),
+            key: None,
             reason: "",
             previous: None,
         }
@@ -138,6 +141,15 @@ impl Wait {
     pub fn blocking_all(self) -> Self {
         Self {
             blocked: Blocked::All,
+            ..self
+        }
+    }
+
+    /// Says that the server hides a write of this key from readers until the wait ends.
+    #[must_use]
+    pub fn hiding(self, key: &Key) -> Self {
+        Self {
+            key: Some(key.clone()),
             ..self
         }
     }

@@ -13,14 +13,14 @@
 //! 1. `explore/random` turns a seed into requests and faults. Each run has one of a few styles, and uses only some
 //!    kinds of requests and faults (swarm testing). `explore/exhaustive` tries every order of events in a small
 //!    cluster.
-//! 2. `check` tests **safety** after each step: the invariants of the servers, and the guarantees to clients.
+//! 2. `kvs_sim::check` tests **safety** after each step: the invariants of the servers, and the guarantees to clients.
 //! 3. `explore/stall` tests **liveness**. Once the faults end, the store must answer each kind of request, even while
 //!    the servers that it can spare stay down, and then its network must go quiet. If the store claims that each site
 //!    serves its own clients, one site stays cut off.
 //! 4. `moves` reduces the run to the few moves that the failure needs. If the run is too long for that, or if the
 //!    failure depends on time, `shrink` removes timed inputs, which is much slower. The result is one `ReportedRun`,
 //!    from which the story, the picture, the schedule and the saved file are made.
-//! 5. `story` tells the steps, and `check/explain` says what is wrong and what prevents it. A change counts as a fix
+//! 5. `kvs-explain` tells the steps, and says what is wrong and what prevents it. A change counts as a fix
 //!    only if the changed store passes a short search. `kvs-draw` draws the run.
 
 mod conclusion;

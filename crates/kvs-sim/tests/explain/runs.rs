@@ -60,7 +60,7 @@ fn config(store: &Store, luck: &mut Luck) -> ClusterConfig {
     for _ in 0..luck.pick(&changes) {
         let only_safety = luck.one_in(2);
         let settings: Vec<(&str, String)> = (config.options())
-            .filter(|(option, _)| !only_safety || option.group == "Safety")
+            .filter(|(option, _)| !only_safety || option.is_safety())
             .flat_map(|(option, _)| match option.kind {
                 OptionKind::Switch => vec![(option.name, "off".into()), (option.name, "on".into())],
                 OptionKind::Choice(choices) => choices.iter().map(|(name, _)| (option.name, (*name).into())).collect(),

@@ -14,7 +14,7 @@ fn safety_options() -> BTreeSet<&'static str> {
     catalog()
         .options()
         .into_iter()
-        .filter(|option| option.group == "Safety")
+        .filter(|option| option.is_safety())
         .map(|option| option.name)
         .collect()
 }

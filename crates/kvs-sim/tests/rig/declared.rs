@@ -20,7 +20,7 @@ const IN_OWN_RUNS: [&str; 4] = ["ordering", "roles", "read-quorum", "write-quoru
 
 /// Whether a correct store may have this value of an option.
 pub(crate) fn is_safe(option: &OptionSpec, value: &str) -> bool {
-    option.group != "Safety" && !UNSAFE.contains(&(option.name, value))
+    !option.is_safety() && !UNSAFE.contains(&(option.name, value))
 }
 
 /// Returns all values of a choice or switch, and otherwise some that are near the present one.

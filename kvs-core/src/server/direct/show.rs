@@ -93,11 +93,7 @@ impl DirectServer {
                 let mut owners = sharding.map().shard_of(cause).nodes.to_vec();
                 owners.retain(|owner| *owner != me);
                 let what = format!("proof that its site has the earlier write to `{cause}`");
-                add(Wait::needing(
-                    format!("show everyone the write to `{key}`"),
-                    what,
-                    &owners,
-                ));
+                add(Wait::needing(format!("show everyone the write to `{key}`"), what, &owners).hiding(key));
             }
         }
         waits

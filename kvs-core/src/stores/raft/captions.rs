@@ -48,10 +48,8 @@ impl Wording for Message {
                 format!("{receiver} counts the servers that would vote for it."),
                 "It starts a new term only if a majority would, itself included.",
             ),
-            Message::PreVoteReply { .. } => (
-                format!("{sender} would not vote for {receiver}."),
-                "A server refuses if it still hears a leader, or has a newer term or log.",
-            ),
+            // A refusal has one of several reasons, and only the mark of its sender says which.
+            Message::PreVoteReply { .. } => (format!("{sender} would not vote for {receiver}."), ""),
             Message::RequestVote { term, .. } => (
                 format!("{sender} asks for votes in term {term}."),
                 "A server votes once per term, and only for a log as recent as its own.",
@@ -60,10 +58,7 @@ impl Wording for Message {
                 format!("{receiver} counts its votes for term {term}."),
                 "It needs a majority, so a term has at most one leader.",
             ),
-            Message::VoteReply { .. } => (
-                format!("{sender} refuses to vote for {receiver}."),
-                "A server refuses if it has voted, or is ahead. Random timeouts resolve a split vote.",
-            ),
+            Message::VoteReply { .. } => (format!("{sender} refuses to vote for {receiver}."), ""),
             Message::AppendEntries { entries, commit, .. } if entries.is_empty() => heartbeat(*commit, round),
             Message::AppendEntries {
                 term, prev, entries, ..

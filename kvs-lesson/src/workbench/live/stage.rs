@@ -9,7 +9,7 @@ use std::iter;
 use kvs_draw::Selection;
 use kvs_draw::stage::menu::Menu;
 use kvs_draw::stage::{Intent, Interaction, Point, RequestButton, Stage, StageOptions, StagePart};
-use kvs_player::{Command, Criterion, Followed, Following, Player, statements};
+use kvs_player::{Command, Criterion, Following, Player, statements};
 use kvs_process::message::Call;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
@@ -134,14 +134,15 @@ impl LiveStage {
     }
 
     fn caption(&self) -> String {
-        if let Some(position) = self.player.position() {
-            let insight = position.insight.as_deref().unwrap_or_default();
-            return format!("{} {} {insight}", position.caption.headline, position.caption.reason);
-        }
-        if self.failure.is_some() {
+        // The report of a failure has its own words, but they don't say what the last move has done.
+        let is_told = self.failure.is_none() || self.player.position().is_some();
+        let Some(narration) = self.player.narration().filter(|_| is_told) else {
             return String::new();
+        };
+        match narration.insight() {
+            Some((insight, _)) => format!("{narration} {insight}"),
+            None => narration.to_string(),
         }
-        self.player.followed().map(Followed::caption).unwrap_or_default()
     }
 
     /// Returns the scene's options for the stage, or default buttons for a standalone file.

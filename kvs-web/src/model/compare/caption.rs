@@ -1,5 +1,6 @@
 //! The one caption of a comparison: a headline with the price of each store, and a line for each that says why.
 
+use kvs_explain::Topic;
 use kvs_player::Player;
 use kvs_process::message::Caption;
 use kvs_process::process::NodeId;
@@ -64,13 +65,13 @@ pub(super) fn describe(players: [&Player; 2], titles: &[String; 2], fault: Optio
     let mut lines = Vec::new();
     for (side, player) in players.into_iter().enumerate() {
         let mut sentences = Vec::new();
-        if let Some(round) = player.round() {
-            sentences.push(round.caption.headline.clone());
-        } else if let Some(lesson) = &lessons[side] {
-            sentences.push(lesson.conclusion.result.clone());
-            sentences.push(lesson.conclusion.cause.clone());
-            sentences.push(lesson.conclusion.lag.clone());
-            sentences.extend(fault.and_then(|fault| fault.remark(side, player)));
+        if let Some(narration) = player.narration() {
+            sentences.push(narration.headline.clone());
+            // There is no time to read two reasons while the rounds play. The headline has the cost.
+            if lessons[side].is_some() {
+                sentences.push(narration.about(&[Topic::Cause, Topic::Lag]));
+                sentences.extend(fault.and_then(|fault| fault.remark(side, player)));
+            }
         }
         sentences.retain(|sentence| !sentence.is_empty());
         if !sentences.is_empty() {

@@ -6,8 +6,9 @@
 
 use std::rc::Rc;
 
+use kvs_explain::lesson::Ending;
 use kvs_lesson::playthrough::Playthrough;
-use kvs_player::{Changes, Command, CommandError, Criterion, Ending, Following, Player};
+use kvs_player::{Changes, Command, CommandError, Criterion, Following, Player};
 use kvs_process::store::Catalog;
 use kvs_process::time::{Span, Time};
 
@@ -123,9 +124,7 @@ impl GuidedPlayer {
     /// Leaves the inputs of an opening alone, unless it ends with a request that is still on its way.
     fn ignore_finished_request(&mut self) {
         let is_on_its_way = self.player.followed().is_some_and(|followed| match followed.ending {
-            Ending::Request(path) => path
-                .latency()
-                .is_none_or(|latency| self.player.now() < path.called + latency),
+            Ending::Request(request) => request.reply().is_none_or(|reply| self.player.now() < reply.at),
             Ending::Fault(_) | Ending::Open => false,
         });
         if !is_on_its_way && !self.player.is_seeking() {

@@ -1,8 +1,7 @@
 //! The one thing that the zoo suggests to do next.
 
-use kvs_explain::describe_pattern;
+use kvs_explain::{Narration, Topic, describe_pattern};
 use kvs_lesson::solution::instruction;
-use kvs_player::{Lesson, Position};
 use kvs_sim::words::counted;
 use kvs_sim::{Input, Pattern};
 
@@ -32,7 +31,7 @@ pub enum Suggestion {
         /// The step.
         input: Input,
     },
-    /// Go on to the next store. The text says what this one gains, and what it gives up.
+    /// Go on to the next store. The text is about this one, such as what it gains, and what it gives up.
     GoOn(String),
     /// Begin to be the network, maybe without the run's past.
     StartEmpty,
@@ -58,8 +57,8 @@ impl GuidedPlayer {
                 "This store has no counterpart for {moves} of yours. Undo goes back."
             ));
         }
-        if let Some(position) = self.player.position() {
-            return self.suggest_move(position);
+        if self.player.position().is_some() {
+            return self.suggest_move();
         }
         if self.player.round().is_some() {
             return Suggestion::Watch;
@@ -69,42 +68,45 @@ impl GuidedPlayer {
             return Suggestion::Release(format!("The network holds back each {messages}."), pattern.clone());
         }
         // In a comparison, it wouldn't be clear which store a remark is about.
-        let lesson = if self.is_zoo() { self.player.lesson() } else { None };
-        if let Some(insight) = lesson.as_ref().and_then(|lesson| lesson.insight) {
-            return Suggestion::Insight(insight.into());
+        let narration = if self.is_zoo() { self.player.narration() } else { None };
+        let remark = remark(&narration.unwrap_or_default(), EXPLORE);
+        let task = self
+            .opening
+            .as_ref()
+            .and_then(|opening| opening.task_state(&self.player));
+        match (task, remark) {
+            (Some(TaskState::Open { question, step }), remark) => self.suggest_step(question, step).unwrap_or(remark),
+            (Some(TaskState::Done(moral)), _) => Suggestion::GoOn(moral.into()),
+            (Some(TaskState::Past), Suggestion::Remark(text)) => Suggestion::GoOn(text),
+            (_, remark) => remark,
         }
-        let principle = lesson.as_ref().map_or("", Lesson::principle);
-        self.task_suggestion()
-            .unwrap_or_else(|| self.state_principle(principle, EXPLORE))
     }
 
-    fn suggest_move(&self, position: &Position) -> Suggestion {
+    fn suggest_move(&self) -> Suggestion {
         let inputs = self.player.past_inputs();
         let first_move = inputs.iter().position(|(_, input)| *input == Input::ByHand(true));
         if inputs.len() > 1 && first_move == Some(inputs.len() - 1) {
             return Suggestion::StartEmpty;
         }
-        if let Some(insight) = &position.insight {
-            return Suggestion::Insight(insight.clone());
-        }
         let is_idle = self.player.sim().waiting_messages().is_empty();
-        self.state_principle(&position.principle, if is_idle { NOTHING_WAITS } else { DELIVER })
+        let hint = if is_idle { NOTHING_WAITS } else { DELIVER };
+        remark(&self.player.narration().unwrap_or_default(), hint)
     }
 
-    /// Remarks on why the store waits as it does. With a rule off, that may be false, and a hint takes its place.
-    fn state_principle(&self, principle: &str, hint: &str) -> Suggestion {
-        let holds = !principle.is_empty() && self.player.config().rules_off().is_empty();
-        Suggestion::Remark(if holds { principle } else { hint }.into())
-    }
-
-    fn task_suggestion(&self) -> Option<Suggestion> {
-        Some(match self.opening.as_ref()?.task_state(&self.player)? {
-            TaskState::Open { question, step } => Suggestion::Step {
-                question: question.into(),
-                instruction: instruction(step, self.player.names())?,
-                input: step.clone(),
-            },
-            TaskState::Done(moral) => Suggestion::GoOn(moral.into()),
+    fn suggest_step(&self, question: &str, step: &Input) -> Option<Suggestion> {
+        Some(Suggestion::Step {
+            question: question.into(),
+            instruction: instruction(step, self.player.names())?,
+            input: step.clone(),
         })
     }
+}
+
+/// Chooses an insight, or else why the store works as it does, or else the `hint`.
+fn remark(narration: &Narration, hint: &str) -> Suggestion {
+    if let Some((insight, _)) = narration.insight() {
+        return Suggestion::Insight(insight.into());
+    }
+    let principle = narration.about(&[Topic::Principle]);
+    Suggestion::Remark(if principle.is_empty() { hint.into() } else { principle })
 }

@@ -24,11 +24,11 @@ const COLORED_REQUESTS_MAX: usize = 20;
 impl GuidedPlayer {
     /// Returns the words above the stage, as Markdown: what the picture shows, and why.
     pub fn caption(&self) -> Caption {
-        if let Some(round) = self.player.round() {
-            return round.caption.clone();
+        if self.player.round().is_some() {
+            return self.narrated().unwrap_or_default();
         }
-        if let Some(position) = self.player.position() {
-            return resharding::caption(&self.player).unwrap_or_else(|| position.caption.clone());
+        if self.player.position().is_some() {
+            return self.describe_last_action().unwrap_or_default();
         }
         self.describe_step()
             .or_else(|| Some(self.example()?.caption(self.player.now())))
@@ -56,20 +56,17 @@ impl GuidedPlayer {
         {
             return Some(caption);
         }
-        if let Some(caption) = resharding::caption(&self.player) {
-            return Some(caption);
-        }
-        let conclusion = self.player.lesson()?.conclusion;
-        if conclusion.result.is_empty() {
-            return Some(self.player.episode()?.rounds.last()?.caption.clone());
-        }
-        Some(Caption::new(&conclusion.result).because(conclusion.details()))
+        resharding::caption(&self.player).or_else(|| self.narrated())
+    }
+
+    fn narrated(&self) -> Option<Caption> {
+        Some(self.player.narration()?.caption())
     }
 
     fn describe_store(&self) -> Caption {
         let config = self.player.config();
         let reason = match self.mode {
-            Mode::Zoo(_) if config.changes().any(|(option, _)| option.group == "Safety") => {
+            Mode::Zoo(_) if config.changes().any(|(option, _)| option.is_safety()) => {
                 format!("With its default options: {}", config.summary())
             }
             Mode::Zoo(_) => config.summary(),

@@ -41,9 +41,10 @@ impl Swap {
         }
         let lesson = player.lesson()?;
         let headline = Price::contrast([&Price::of(&lesson)?, &self.old_price], &self.titles);
+        let narration = player.narration()?;
         let reason = match &self.refusal {
-            Some(refusal) => format!("{} {refusal}", lesson.conclusion),
-            None => lesson.conclusion.to_string(),
+            Some(refusal) => format!("{narration} {refusal}"),
+            None => narration.to_string(),
         };
         Some(Caption::new(headline).because(reason))
     }

@@ -4,12 +4,11 @@
 
 use std::mem;
 
-use kvs_explain::Conclusion;
-use kvs_explain::consequence::describe_blind_spot;
-use kvs_explain::fault::FaultStory;
+use kvs_explain::lesson::{BlindSpot, Ending};
 use kvs_explain::rounds::{Round, RoundTrigger};
+use kvs_explain::{InsightWeight, Topic};
 use kvs_lesson::sentences::sentences;
-use kvs_player::{Command, Ending, InsightWeight, Player};
+use kvs_player::{Command, Player};
 use kvs_process::message::Caption;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
@@ -167,13 +166,14 @@ struct Words {
 impl Words {
     /// `player` is at the end of the step. If the story `goes_on` in the next step, that one gets the conclusion.
     fn of(step: &StoryboardStep, previous_end: Option<Time>, player: &mut Player, goes_on: bool) -> Self {
-        if let Some(position) = player.position() {
+        if let Some(narration) = player.position().and_then(|_| player.narration()) {
+            let (insight, insight_weight) = narration.insight().unwrap_or_default();
             return Self {
                 action: String::new(),
-                result: position.caption.headline.clone(),
-                reason: position.caption.reason.clone(),
-                insight: position.insight.clone().unwrap_or_default(),
-                insight_weight: position.insight_weight,
+                result: narration.headline.clone(),
+                reason: narration.about(&[Topic::Cause]),
+                insight: insight.into(),
+                insight_weight,
             };
         }
 
@@ -233,9 +233,12 @@ impl Words {
             self.result = caption.headline;
             self.reason = caption.reason;
         } else if let Some(lesson) = player.lesson() {
-            let is_harmless = |story: &FaultStory| !story.blocks_requests && lesson.consequence.is_none();
-            let is_good_ending = matches!(lesson.ending, Ending::Fault(story) if is_harmless(story));
-            let Conclusion { result, cause, .. } = lesson.conclusion;
+            let is_harmless = lesson.consequences.is_empty() && lesson.choice.is_none();
+            let is_good_ending =
+                is_harmless && matches!(lesson.ending, Ending::Fault(fault) if !fault.blocks_requests());
+            let narration = lesson.narrate(player.recording(), player.world());
+            let cause = narration.about(&[Topic::Cause]);
+            let result = narration.headline;
             if is_good_ending {
                 // How the store has coped matters more than that clients can go on. If the lesson doesn't say how, the
                 // last round does.
@@ -246,18 +249,14 @@ impl Words {
                 self.result = result;
                 self.reason = cause;
             }
-            if let Some(insight) = lesson.insight {
-                self.insight = insight.into();
-                self.insight_weight = InsightWeight::Major;
-            }
         }
     }
 
     /// Lets a scene end with a server that is left blocked, or that still believes that it leads, if there is one.
     fn add_blind_spot(&mut self, player: &Player) {
         let has_major_insight = !self.insight.is_empty() && self.insight_weight == InsightWeight::Major;
-        if !has_major_insight && let Some(blind_spot) = describe_blind_spot(player.recording(), player.world()) {
-            self.insight = blind_spot;
+        if !has_major_insight && let Some(blind_spot) = BlindSpot::find(player.config(), player.world()) {
+            self.insight = blind_spot.describe(player.recording());
             self.insight_weight = InsightWeight::Major;
         }
     }

@@ -56,6 +56,8 @@ pub enum TaskState<'a> {
     },
     /// The reader has just taken the last step. This is the task's closing text.
     Done(&'a str),
+    /// The reader has taken all steps, and has made further requests since.
+    Past,
 }
 
 /// A button of an opening that plays something other than a single request, such as a fault.
@@ -171,8 +173,8 @@ impl Opening {
         (self.is_unchanged(run) && !self.caption.headline.is_empty()).then_some(&self.caption)
     }
 
-    /// Returns the state of the task. Returns `None` if there is none, or if the reader has gone on after it. It also
-    /// ends with another store or another fault, for which its texts could be false.
+    /// Returns the state of the task, if there is one. It ends with another store or another fault, for which its texts
+    /// could be false.
     pub fn task_state(&self, player: &Player) -> Option<TaskState<'_>> {
         let task = self.task.as_ref()?;
         let original = &self.start.recording;
@@ -196,7 +198,7 @@ impl Opening {
                 step,
             }),
             None if progress.is_on_track => task.done.as_deref().map(TaskState::Done),
-            None => None,
+            None => (progress.remaining.is_empty() && task.done.is_some()).then_some(TaskState::Past),
         }
     }
 

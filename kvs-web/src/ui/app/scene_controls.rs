@@ -2,7 +2,7 @@
 //! author has declared in its header.
 
 use kvs_lesson::playthrough::{PassageState, Playthrough, SceneAction, slider_clock_offset};
-use kvs_player::{Command, Followed, Player};
+use kvs_player::{Command, Player};
 use kvs_process::options::OptionKind;
 use kvs_sim::schedule::{Control, OptionControl, Slider};
 use yew::prelude::*;
@@ -84,7 +84,10 @@ impl SceneControls<'_> {
     /// Renders the caption of the current round, between buttons for the previous and the next step.
     pub(super) fn path_steps(&self) -> Html {
         let followed = self.run.player.followed();
-        let sentence = followed.map_or_else(|| "The steps of a request appear here.".into(), Followed::caption);
+        let sentence = match self.run.player.narration() {
+            Some(narration) => narration.to_string(),
+            None => "The steps of a request appear here.".into(),
+        };
         let previous = followed.and_then(|followed| followed.round_index.checked_sub(1));
         let next = followed
             .filter(|followed| followed.round().is_some())

@@ -29,8 +29,6 @@ impl PartialEq for OptionsProps {
     }
 }
 
-/// The title of the group whose options deliberately put a bug into the store.
-const SAFETY: &str = "Safety";
 /// The options that change what a client can observe in a few requests, or what survives a crash.
 const INSTRUCTIVE: [&str; 12] = [
     "journal",
@@ -75,7 +73,7 @@ pub fn Options(props: &OptionsProps) -> Html {
         let has_change = config
             .changes_since(&defaults)
             .any(|(option, _)| group_of(option) == Some(title));
-        let open = has_change || (title == SAFETY && props.is_for_search);
+        let open = has_change || (title == OptionSpec::SAFETY && props.is_for_search);
         sections.push(html! { <details {open} data-group={title}><summary>{ title }</summary>{ for rows }</details> });
     }
 

@@ -67,7 +67,7 @@ pub fn hint(text: &str) -> Html {
 
 /// Renders the definition of a term that the reader has asked for.
 pub fn definition(term: Term, on_close: &Callback<()>) -> Html {
-    let text = format!("**{}.** {}", term.title, term.definition().unwrap_or_default());
+    let text = format!("**{}.** {}", term.title, term.definition);
     let onclick = on_close.reform(|_: MouseEvent| ());
     line(
         "",

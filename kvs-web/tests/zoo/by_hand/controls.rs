@@ -21,7 +21,7 @@ fn chosen_value() -> Student {
 
 /// Returns all that the student can see.
 fn screen(student: &Student) -> (String, Vec<String>, String) {
-    (student.headline(), student.waiting(), student.insight().into())
+    (student.headline(), student.waiting(), student.insight())
 }
 
 fn choose(page: &mut Page, server: &str, id: &str) {
@@ -58,6 +58,21 @@ fn back_and_next_go_through_the_recorded_moves() {
 
     student.page.apply(Command::StepForward);
     assert_eq!(screen(&student), after);
+}
+
+#[test]
+fn a_crash_says_what_becomes_of_the_messages_that_wait_for_its_server() {
+    let mut student = Student::start_empty("small-paxos");
+    student.play("Alice: put x=1; round");
+    let waiting = student.waiting();
+    assert!(waiting.iter().any(|message| message.ends_with("->Lima")));
+
+    student.play("crash Lima");
+    let reason = student.page.run.caption().reason;
+    student.play("restart Lima");
+
+    assert!(reason.contains("You can deliver them once it restarts."), "{reason}");
+    assert_eq!(student.waiting(), waiting);
 }
 
 #[test]
@@ -256,7 +271,6 @@ fn two_chosen_values_are_told_while_the_clock_runs() {
 
     page.press(BOB_PUTS);
 
-    let suggestion = page.run.suggestion();
-    let is_told = matches!(&suggestion, Suggestion::Insight(fact) if fact.starts_with("Both `x=1` and"));
-    assert!(is_told, "{suggestion:?}");
+    let headline = page.run.caption().headline;
+    assert!(headline.starts_with("Both `x=1` and"), "{headline}");
 }

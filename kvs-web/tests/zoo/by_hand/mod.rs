@@ -36,8 +36,9 @@ impl Student {
         student
     }
 
-    fn insight(&self) -> &str {
-        self.position().insight.as_deref().unwrap_or_default()
+    fn insight(&self) -> String {
+        let narration = self.page.run.player.narration().unwrap();
+        narration.insight().unwrap_or_default().0.into()
     }
 
     fn position(&self) -> &Position {
@@ -114,7 +115,7 @@ impl Student {
         let lines = [
             ("", caption.headline),
             ("", caption.reason),
-            ("insight: ", self.position().insight.clone().unwrap_or_default()),
+            ("insight: ", self.insight()),
             ("waiting: ", self.waiting().join(", ")),
             ("timeouts: ", timeouts.join(", ")),
         ];

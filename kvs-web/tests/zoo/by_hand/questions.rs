@@ -70,7 +70,7 @@ fn an_acceptor_that_forgets_lets_two_values_be_chosen() {
 
     assert!(
         student
-            .insight()
+            .headline()
             .starts_with("Both `x=1` and `x=2` are chosen for slot 1")
     );
 }

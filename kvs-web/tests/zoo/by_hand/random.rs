@@ -1,6 +1,6 @@
 //! Random moves in every store.
 
-use kvs_explain::consequence::Choice;
+use kvs_explain::lesson::Choice;
 use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream, StreamPurpose};

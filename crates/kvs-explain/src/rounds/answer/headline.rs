@@ -11,7 +11,7 @@ use kvs_sim::words::list;
 
 use super::reaction::Reaction;
 use crate::events::{ClientReport, Transmission};
-use crate::narrator::{Narrator, conclusion};
+use crate::narrator::{Narrator, join, requests};
 use crate::rounds::pills::pill_of;
 
 /// A clause names at most this many different messages.
@@ -48,12 +48,12 @@ impl HeadlineWriter<'_> {
             let has_messages = !reaction.received.is_empty() || !reaction.sent.is_empty();
             has_messages || reaction.has_timed_out() || self.result(reaction).is_some()
         };
-        let all = conclusion::join(groups.iter().filter(is_telling).map(sentence));
+        let all = join(groups.iter().filter(is_telling).map(sentence));
         if (1..=LEN_MAX).contains(&all.chars().count()) {
             return all;
         }
         groups.retain(|(_, nodes)| nodes.contains(&lead));
-        conclusion::join(groups.iter().map(sentence))
+        join(groups.iter().map(sentence))
     }
 
     fn name_all(&self, nodes: &[NodeId]) -> String {
@@ -73,7 +73,7 @@ impl HeadlineWriter<'_> {
             }
             ClientReport::Returned(id, outcome) => {
                 let request = self.requests.iter().find(|request| request.id == *id);
-                Some(conclusion::outcome(name, request.map(|request| &request.op), outcome) + ".")
+                Some(requests::outcome(name, request.map(|request| &request.op), outcome) + ".")
             }
             ClientReport::Called(_) | ClientReport::Noticed(_) => None,
         })

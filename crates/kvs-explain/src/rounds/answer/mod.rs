@@ -8,31 +8,31 @@ mod reaction;
 mod reason;
 
 use alloc::vec::Vec;
+use core::mem::discriminant;
 
 use kvs_process::message::Caption;
 use kvs_process::process::NodeId;
 use kvs_process::store::Role;
 use kvs_process::time::{Span, Time};
-use kvs_sim::WAIT_MAX;
 use kvs_sim::words::span;
-use kvs_sim::{Fate, Input, Recording, Replay};
+use kvs_sim::world::{MessageStatus, World};
+use kvs_sim::{Fate, Input, Recording, Replay, WAIT_MAX};
 
-use self::headline::{HeadlineWriter, quote};
+use self::headline::HeadlineWriter;
 use self::reaction::Reaction;
 use self::reason::ReasonWriter;
 use super::Episode;
 use super::actions::ActionNarrator;
 use super::lookahead::Lookahead;
-use crate::events::Transmission;
-use crate::narrator::{Narrator, Quoting};
+use crate::lesson::{BlindSpot, Choice, Consequence, Ending, Lesson};
+use crate::narrator::{InsightWeight, Narration, Narrator, Quoting, Topic};
 
 /// The answer to a move.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer {
-    /// The words above the stage.
-    pub caption: Caption,
+    caption: Caption,
     /// Why the store has the wait that the move has ended or left open, in the store's words. It may be empty.
-    pub principle: &'static str,
+    principle: &'static str,
     /// The tallies and the updates up to the move. It has no rounds.
     pub episode: Episode,
 }
@@ -44,7 +44,7 @@ impl Answer {
     /// Answers the move that `recording` has at `instant`. `replay` must be before that instant. `crashed` is as for
     /// [`Episode::find`].
     pub fn find(replay: Replay, crashed: &[(NodeId, Replay)], recording: &Recording, instant: Time) -> Self {
-        let lookahead = Lookahead::record(replay, crashed, recording, Some(instant));
+        let lookahead = Lookahead::record(replay, crashed, recording, Some(instant), None);
         let narrator = MoveNarrator::new(&lookahead, instant);
         let mut caption = narrator.caption();
         caption.headline = narrator.narrator.naming.apply(&caption.headline);
@@ -54,6 +54,43 @@ impl Answer {
             principle: narrator.lead().map_or("", |lead| lead.principle()),
             episode: Episode::new(Vec::new(), lookahead),
         }
+    }
+
+    /// Returns all that there is to say after the move. `lesson` has the request that the move has ended, if any, and
+    /// `hidden` is the [consequence of this moment](Consequence::of_moment).
+    pub fn narrate(
+        &self,
+        lesson: &Lesson<'_>,
+        hidden: Option<&Consequence>,
+        recording: &Recording,
+        world: &World,
+    ) -> Narration {
+        let mut narration = Narration::from(&self.caption);
+        if let Ending::Request(request) = lesson.ending {
+            let of_request = lesson.narrate(recording, world);
+            let cause = of_request.about(&[Topic::Cause]);
+            if !lesson.consequences.is_empty() {
+                narration.set_caption(&Caption::new(&of_request.headline).because(cause));
+            } else if request.reply().is_some() && !cause.is_empty() {
+                narration.set_caption(&self.caption.clone().because(cause));
+            }
+            narration.add(Topic::Principle, of_request.about(&[Topic::Principle]));
+        } else if recording.config.rules_off().is_empty() {
+            narration.add(Topic::Principle, self.principle);
+        }
+
+        let is_told =
+            |hidden: &Consequence| lesson.consequences.first().map(discriminant) == Some(discriminant(hidden));
+        if let Some(choice) = Choice::find(recording, self.episode.last_step) {
+            choice.add_to(&mut narration, recording);
+        } else if let Some(hidden) = hidden {
+            if !is_told(hidden) {
+                hidden.add_to(&mut narration, recording, world);
+            }
+        } else if let Some(blind_spot) = BlindSpot::find(&recording.config, world) {
+            narration.add(Topic::Insight(InsightWeight::Minor), blind_spot.describe(recording));
+        }
+        narration
     }
 }
 
@@ -96,24 +133,33 @@ impl<'a> MoveNarrator<'a> {
                     _ => introduction(),
                 }
             }
-            Input::Message {
-                id,
-                fate: fate @ (Fate::Drop | Fate::Duplicate),
-            } => {
-                let message = self.lookahead.log.messages.iter().find(|sent| sent.id == *id);
-                message.map_or_else(introduction, |message| self.interference(*fate, message))
-            }
             Input::Call { client, .. } => self.reactions().unwrap_or_else(|| {
                 let name = self.narrator.name(*client);
                 Caption::new(format!("{name}'s request has to wait.")).because(format!(
                     "{name} sends one request at a time, and the last has no reply yet."
                 ))
             }),
+            Input::Message {
+                fate: Fate::Drop | Fate::Duplicate,
+                ..
+            } => self.fault(),
             Input::Message { .. } | Input::Fire { .. } => {
                 self.reactions().unwrap_or_else(|| Caption::new("Nothing changes."))
             }
+            Input::Crash(server) if self.has_mail(*server) => {
+                let name = self.narrator.name(*server);
+                self.fault().because(format!(
+                    "The messages for {name} stay in the network. You can deliver them once it restarts."
+                ))
+            }
             _ => self.fault(),
         }
+    }
+
+    /// Whether the network holds a message for this server.
+    fn has_mail(&self, server: NodeId) -> bool {
+        let mut messages = self.lookahead.end.sim().world().in_flight().into_iter();
+        messages.any(|(_, status, envelope)| status == MessageStatus::Held && envelope.to == server)
     }
 
     fn after_waiting(&self, time: Span) -> Caption {
@@ -124,17 +170,6 @@ impl<'a> MoveNarrator<'a> {
         match self.reactions() {
             Some(caption) => Caption::new(format!("After {time}, {}", caption.headline)).because(caption.reason),
             None => Caption::new(format!("Time moves on by {time}.")),
-        }
-    }
-
-    fn interference(&self, fate: Fate, message: &Transmission) -> Caption {
-        let sender = self.narrator.name(message.from);
-        let receiver = self.narrator.name(message.to);
-        let message = format!("{} from {sender} to {receiver}", quote(message));
-        match fate {
-            Fate::Duplicate => Caption::new(format!("The network duplicates {message}."))
-                .because("You can deliver each copy whenever you like."),
-            _ => Caption::new(format!("The network loses {message}.")).because("Neither of them is told."),
         }
     }
 

@@ -11,7 +11,7 @@ use kvs_sim::world::World;
 
 use super::reaction::Reaction;
 use crate::events::{Absence, Change, Lateness, Obstacle, Shortfall, Step, Transmission, Trigger, waits_of};
-use crate::narrator::{Narrator, conclusion, waits};
+use crate::narrator::{Narrator, join, waits};
 use crate::rounds::lookahead::Lookahead;
 use crate::rounds::pills::pill_of;
 
@@ -53,7 +53,7 @@ impl<'a> ReasonWriter<'a> {
         for sentence in sentences.into_iter().flatten() {
             let fits = reason.is_empty() || reason.len() + sentence.len() < LEN_MAX;
             if fits && !reason.contains(sentence.trim()) {
-                reason = conclusion::join([reason, sentence]);
+                reason = join([reason, sentence]);
             }
         }
         reason
@@ -137,10 +137,19 @@ impl<'a> ReasonWriter<'a> {
             Tone::No => true,
             Tone::Neutral => self.reaction.has_effect() || self.is_heeded_heartbeat(),
         });
-        received
-            .into_iter()
-            .chain(sent.first())
-            .find_map(|message| rule_of(message))
+        received.into_iter().chain(sent.first()).find_map(|message| {
+            rule_of(message)
+                .filter(|rule| !rule.is_empty())
+                .or_else(|| self.refusers_reason(message))
+        })
+    }
+
+    /// If the node has got a refusal, returns the decision with which its sender has sent it.
+    fn refusers_reason(&self, sent: &Transmission) -> Option<String> {
+        let is_refusal = sent.to == self.reaction.node && pill_of(&sent.message).tone == Tone::No;
+        let sending = &self.lookahead.log.steps[sent.ancestry.cause.filter(|_| is_refusal)?];
+        let mark = *sending.decisions(self.narrator.config).first()?;
+        Some(format!("{} {}.", self.narrator.name(sent.from), mark.0))
     }
 
     /// Says what a server does when its timer fires, unless it states a decision, or the timer has a rule.

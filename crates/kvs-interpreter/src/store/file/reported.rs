@@ -57,6 +57,7 @@ impl ReportedWait {
                 Some(what) => Need::Other(shortened(&what, TEXT_MAX)),
                 None => Need::Answers(self.needed as usize),
             },
+            key: None,
             among: self.among,
             noun: intern(&self.noun)?,
             label: shortened(&self.label, TEXT_MAX),

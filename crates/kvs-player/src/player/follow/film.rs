@@ -6,11 +6,12 @@
 //!
 //! Only flights are retimed. A message leaves when its round begins, and waits at its receiver for its real turn.
 
-use kvs_explain::rounds::{Episode, Flight, FlightKind, Round, RoundTrigger, When};
+use kvs_explain::When;
+use kvs_explain::rounds::{Episode, Flight, FlightKind, Round, RoundTrigger};
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
-use super::followed::{FlightPhase, ShownFlight};
+use super::shown_flight::{FlightPhase, ShownFlight};
 
 /// The time between the beginning of a round and the departure of its messages.
 const LEAD_MS: f64 = 100.0;

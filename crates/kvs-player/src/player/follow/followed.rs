@@ -1,14 +1,13 @@
 //! The episode that the player follows, as the stage and the panels see it at the current moment.
 
-use kvs_explain::Conclusion;
-use kvs_explain::fault::FaultStory;
-use kvs_explain::path::RequestPath;
+use kvs_explain::lesson::Ending;
 use kvs_explain::rounds::{Episode, Flight, Round, RoundTrigger};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::Time;
 
 use super::film::Film;
+use super::shown_flight::{FlightPhase, ShownFlight};
 
 /// For how many milliseconds of the film the traces of the last round stay on the stage after its end.
 const AFTERGLOW_MS: f64 = 1_200.0;
@@ -16,41 +15,6 @@ const AFTERGLOW_MS: f64 = 1_200.0;
 pub const VANISHING_MS: f64 = 160.0;
 /// A message that would cross the stage in fewer milliseconds of the film would only flicker.
 const GLIMPSE_MS: f64 = 350.0;
-
-/// How an episode ends.
-pub enum Ending {
-    /// With the result of the latest request.
-    Request(RequestPath),
-    /// With what clients can do after the latest fault.
-    Fault(FaultStory),
-    /// Without a conclusion, as after a new shard map.
-    Open,
-}
-
-impl Ending {
-    /// Returns what the clients get, and why, as far as they can tell themselves.
-    pub fn conclusion(&self) -> Conclusion {
-        match self {
-            Self::Request(path) => path.conclusion.clone(),
-            Self::Fault(story) => story.conclusion.clone(),
-            Self::Open => Conclusion::default(),
-        }
-    }
-
-    /// Returns why the store works that way, in its own words. It may be empty.
-    pub fn reason(&self) -> &str {
-        match self {
-            Self::Request(path) => &path.reason,
-            Self::Fault(story) => &story.reason,
-            Self::Open => "",
-        }
-    }
-
-    /// Whether the latest request gets no reply, unless something changes.
-    pub fn is_stuck(&self) -> bool {
-        matches!(self, Self::Request(path) if path.latency().is_none())
-    }
-}
 
 /// The episode that the player follows.
 #[derive(Clone, Copy)]
@@ -65,45 +29,10 @@ pub struct Followed<'a> {
     pub(super) position: f64,
 }
 
-/// A message of an episode, as far as it has come on the screen.
-#[derive(Clone, Copy)]
-pub struct ShownFlight<'a> {
-    /// The message, and what becomes of it.
-    pub flight: &'a Flight,
-    /// The index of its round.
-    pub round: usize,
-    /// How much of its flight time is over, from 0 to 1.
-    pub progress: f64,
-    /// The progress that it had made before the reader's latest action. A wall can't stop it any earlier.
-    pub head_start: f64,
-    /// The part of its life that it is in.
-    pub phase: FlightPhase,
-}
-
-/// A part of the life of a [`ShownFlight`].
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub enum FlightPhase {
-    /// It is on its way, or has just reached its receiver.
-    Flying,
-    /// It is only a dot, because it isn't what the reader should look at.
-    Minor,
-    /// It was handled or lost this many milliseconds of the film ago.
-    Ended(f64),
-}
-
 impl<'a> Followed<'a> {
     /// Returns the round that is shown, or `None` after the last one.
     pub fn round(self) -> Option<&'a Round> {
         self.episode.rounds.get(self.round_index)
-    }
-
-    /// Returns the headline and the reason of the current round as one text, or the conclusion after the last round.
-    pub fn caption(self) -> String {
-        match self.round() {
-            Some(Round { caption, .. }) if caption.reason.is_empty() => caption.headline.clone(),
-            Some(Round { caption, .. }) => format!("{} {}", caption.headline, caption.reason),
-            None => self.ending.conclusion().to_string(),
-        }
     }
 
     /// Returns the number of rounds that have been played to their end.

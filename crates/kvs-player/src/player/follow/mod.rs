@@ -5,24 +5,23 @@
 
 mod film;
 mod followed;
-mod lesson;
+mod shown_flight;
 
 use std::ops::Range;
 
-use kvs_explain::consequence::Choice;
-use kvs_explain::fault::FaultStory;
-use kvs_explain::path::{PathEnd, RequestPath};
-use kvs_explain::rounds::{Episode, Round, RoundTrigger, When};
+use kvs_explain::When;
+use kvs_explain::lesson::{Choice, Ending};
+use kvs_explain::rounds::{Episode, Round, RoundTrigger};
 use kvs_process::client::ClientNode;
 use kvs_process::message::Message;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::time::{Span, Time};
-use kvs_sim::{Input, Recording, Replay};
+use kvs_sim::{Input, Replay};
 
 use self::film::Film;
-pub use self::followed::{Ending, FlightPhase, Followed, ShownFlight, VANISHING_MS};
-pub use self::lesson::Lesson;
+pub use self::followed::{Followed, VANISHING_MS};
+pub use self::shown_flight::{FlightPhase, ShownFlight};
 use super::timeline::SeekTarget;
 use super::{Changes, Player, is_open_traffic};
 use crate::command::{Command, Speed};
@@ -64,9 +63,8 @@ struct FollowState {
     /// The time of the next action, if the recording already has one.
     next_action: Option<Time>,
     episode: Episode,
-    ending: Ending,
-    /// Two entries that are chosen for one position by the end of the episode, as Markdown.
-    conflict: Option<String>,
+    /// Two entries that are chosen for one position by the end of the episode.
+    conflict: Option<Choice>,
     film: Film,
     /// The position in the film that playback has reached. Simulated time is too coarse to tell.
     position: f64,
@@ -102,7 +100,7 @@ impl FollowState {
         let position = self.film.position_near(self.position, now);
         Followed {
             episode: &self.episode,
-            ending: &self.ending,
+            ending: &self.episode.ending,
             round_index: self.film.round_at(position),
             film: &self.film,
             position,
@@ -172,8 +170,7 @@ impl Player {
             return None;
         }
         let followed = self.follower.current.as_ref()?.at(self.now());
-        let has_timed_out = matches!(followed.ending, Ending::Request(path)
-            if matches!(path.ending, PathEnd::Timeout(at) if at <= self.now()));
+        let has_timed_out = matches!(followed.ending, Ending::Request(request) if request.has_timed_out_by(self.now()));
         (followed.round().is_some() || !has_timed_out).then_some(followed)
     }
 
@@ -208,9 +205,13 @@ impl Player {
         }
     }
 
-    /// Finds the critical path of the call that is the input with this index. Returns `None` if that input is no call.
-    pub fn request_path(&self, input: usize) -> Option<RequestPath> {
-        RequestPath::find(self.timeline.replay_before_input(input)?, self.recording())
+    /// Once all rounds have been played, returns their ending, and the conflict in the log if there is one.
+    pub(super) fn finished_episode(&self) -> Option<(&Ending, Option<&Choice>)> {
+        if self.settings.following != Following::Rounds || self.is_seeking() || self.round().is_some() {
+            return None;
+        }
+        let FollowState { episode, conflict, .. } = self.follower.current.as_ref()?;
+        Some((&episode.ending, conflict.as_ref()))
     }
 
     /// Returns the sender, the receiver and the content of a message that is in flight, or is part of a round.
@@ -363,13 +364,12 @@ impl Player {
             time: recording.inputs()[first].0.time,
         };
         let crashed = self.replays_before_crashes(first..end, &replay);
-        let episode = Episode::find(replay, &crashed, &recording);
-        let (ending, conflict) = match self.settings.following {
-            Following::Rounds => (
-                self.find_ending(first, last, &recording),
-                Choice::find_conflict(&recording, episode.last_step),
-            ),
-            Following::Nothing | Following::Cards => (None, None),
+        let (episode, conflict) = if self.settings.following == Following::Rounds {
+            let episode = Episode::find(replay, &crashed, &recording);
+            let conflict = Choice::find_conflict(&recording, episode.last_step);
+            (episode, conflict)
+        } else {
+            (Episode::without_ending(replay, &crashed, &recording), None)
         };
         Some(FollowState {
             inputs: first..end,
@@ -377,31 +377,10 @@ impl Player {
             next_action,
             film: Film::plan(&episode, start, &[], next_action),
             episode,
-            ending: ending.unwrap_or(Ending::Open),
-            conflict: conflict.map(|conflict| conflict.describe(&recording)),
+            conflict,
             position: 0.0,
             chosen_round: None,
         })
-    }
-
-    /// Returns the ending of the latest request, unless that is over by the time of the last action.
-    fn find_ending(&self, first: usize, last: usize, recording: &Recording) -> Option<Ending> {
-        let inputs = recording.inputs();
-        let time = inputs[last].0.time;
-        if let Some(call) = (first..=last).rfind(|index| matches!(inputs[*index].1, Input::Call { .. })) {
-            let path = RequestPath::find(self.timeline.replay_before_input(call)?, recording)?;
-            let is_over = matches!(path.ending, PathEnd::Reply(at) | PathEnd::Timeout(at) if at <= time);
-            if call == last || !is_over {
-                return Some(Ending::Request(path));
-            }
-        }
-
-        let is_simultaneous_fault =
-            |index: &usize| inputs[*index].0.time == time && FaultStory::begins_with(&inputs[*index].1);
-        let fault = (first..=last).rev().take_while(is_simultaneous_fault).last()?;
-        let replay = self.timeline.replay_before_input(fault)?;
-        let crashed = self.replays_before_crashes(fault..last + 1, &replay);
-        FaultStory::find(replay, &crashed, recording).map(Ending::Fault)
     }
 
     /// Returns a replay from before the crash of each server that is down in `replay`, and that one of these inputs
@@ -449,6 +428,19 @@ impl Player {
         Changes::TIME_AND_PLAYBACK
     }
 
+    /// Goes to the end of the last round, unless the run is already past it. Playback goes on as after that round.
+    pub(super) fn skip_rounds(&mut self) -> Changes {
+        let Some(followed) = self.followed().filter(|followed| followed.round().is_some()) else {
+            return Changes::default();
+        };
+        let rounds = followed.episode.rounds.len();
+        let pauses = self.settings.pauses_when_stuck && followed.ending.is_stuck();
+        let goes_on = self.is_playing && !pauses;
+        let changes = self.show_round(rounds);
+        self.is_playing = goes_on;
+        changes
+    }
+
     /// Starts a seek to a position of the film.
     pub(super) fn go_to_position(&mut self, position: f64) {
         if let Some(state) = &mut self.follower.current {
@@ -474,7 +466,8 @@ impl Player {
         let end = self.end_of_rounds()?;
         let state = self.follower.current.as_ref()?;
         // The reader may want to help a request that gets no reply, for example by healing a link.
-        let gets_stuck = self.settings.pauses_when_stuck && state.ending.is_stuck() && state.next_action.is_none();
+        let gets_stuck =
+            self.settings.pauses_when_stuck && state.episode.ending.is_stuck() && state.next_action.is_none();
         let pauses = state.chosen_round.is_some() || (gets_stuck && self.speed() < Speed::REAL_TIME);
         pauses.then(|| (end, state.film.time_at(end)))
     }

@@ -12,15 +12,16 @@ mod copies;
 mod lost_writes;
 mod timing;
 
+use alloc::vec::Vec;
+
 use kvs_check::{Undecided, Verdict};
 use kvs_process::model::{KVSOperation, Key, Value, Write};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::Names;
 use kvs_process::time::Time;
 
-pub use self::compare::count_distinct_states;
-pub use self::compare::replica_groups;
 use self::compare::{ReplicaDifference, find_difference, holds_back_values};
+pub use self::compare::{count_distinct_states, replica_groups};
 pub use self::copies::has_copy;
 pub use self::lost_writes::is_write_lost;
 use self::lost_writes::{find_lost_write, is_erased, is_key_lost};
@@ -89,29 +90,29 @@ pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<P
     find_lost_write(run, excused_until).map_or(Verdict::Holds, Verdict::Broken)
 }
 
-/// Returns the latest confirmed put that is lost, among the recent ones whose key `is_relevant`. `endangered` has the
+/// Returns the recent confirmed puts that are lost and whose key `is_relevant`, the latest first. `endangered` has the
 /// values that a server is known to have had when it crashed.
 ///
 /// Unlike [`durability`], this also judges a store without replicas while one of its servers is down.
-pub fn latest_lost_put<'a>(
+pub fn lost_puts<'a>(
     run: &CheckedRun<'a>,
     is_relevant: &dyn Fn(&Key) -> bool,
     endangered: &[Write],
-) -> Option<&'a Operation> {
+) -> Vec<&'a Operation> {
     /// A caption asks again in every frame, and each candidate is compared with the whole history.
     const OPERATIONS_MAX: usize = 30;
 
     let config = run.config;
     let may_be_in_logs = config.acts_as_one_copy() && config.sites() > 1 && may_lag(run);
     if may_be_in_logs || config.values.evicts() || config.has_transactions() {
-        return None;
+        return Vec::new();
     }
-    let mut recent = run.operations().iter().enumerate().rev().take(OPERATIONS_MAX);
-    let (_, lost) = recent.find(|(index, operation)| {
+    let recent = run.operations().iter().enumerate().rev().take(OPERATIONS_MAX);
+    let lost = recent.filter(|(index, operation)| {
         matches!(operation.op(), KVSOperation::Put(key, _) | KVSOperation::PutIf(key, ..) if is_relevant(key))
             && (is_write_lost(run, *index) || is_key_lost(run, *index) || is_erased(run, *index, endangered))
-    })?;
-    Some(lost)
+    });
+    lost.map(|(_, put)| put).collect()
 }
 
 /// Whether there is nothing left to wait for: all servers run and have equal data, which includes every acknowledged
