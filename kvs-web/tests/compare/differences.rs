@@ -4,6 +4,7 @@ use std::fmt::Write;
 
 use kvs_player::Command;
 use kvs_process::time::Span;
+use kvs_sim::Input;
 use kvs_web::model::compare::Side;
 use kvs_web::model::compare::openings::OPENINGS;
 use kvs_web::model::embed::with_options;
@@ -34,6 +35,39 @@ fn the_first_comparison_sets_a_stale_read_against_a_missing_majority() {
     assert!(last.contains("Alice's `cart = tea` was confirmed"), "{last}");
     assert!(last.contains("Tokyo needs 2 of 3 servers"), "{last}");
     assert!(matches!(reader.runs.suggestion(), Suggestion::GoOn(_)));
+}
+
+#[test]
+fn a_prepared_comparison_keeps_its_task_after_a_reload() {
+    for opening in &OPENINGS {
+        let mut reader = Reader::open(&format!("compare/{}", opening.name));
+        reader.send(ALICE_READS);
+        result(&mut reader);
+
+        let mut reloaded = Reader::open(&reader.runs.link());
+
+        result(&mut reloaded);
+        assert_eq!(reloaded.runs.suggestion(), reader.runs.suggestion(), "{}", opening.name);
+        assert!(reloaded.runs.is_prepared(), "{}", opening.name);
+    }
+}
+
+#[test]
+fn a_store_that_is_added_after_a_request_gets_its_price_told() {
+    for name in ["raft", "linearizable", "sharded"] {
+        let mut reader = Reader::open("replicated");
+        result(&mut reader);
+        reader.apply(Side::First, Command::input(Input::HealAll));
+        reader.press(ALICE_PUTS);
+        result(&mut reader);
+
+        reader.compare_with(store(name));
+        reader.runs.finish_seek();
+
+        let [_, title] = reader.runs.titles();
+        let headline = reader.runs.caption().headline;
+        assert!(headline.contains(&format!("{title}: `ok` after")), "{headline}");
+    }
 }
 
 #[test]

@@ -46,6 +46,7 @@ pub(crate) fn parse_link(fragment: &str, catalog: &Catalog) -> Result<Start, Sha
     if second.config.clients != start.recording.config.clients {
         return Err(ShareError::BadPart("clients"));
     }
+    start.opening = openings::recognize(&start.recording, &second, catalog).or(start.opening);
     Ok(start.versus(second))
 }
 

@@ -1,7 +1,10 @@
 //! The prepared comparisons. Each sets up a fault for two stores that cope with it differently, and suggests the
 //! requests that show it.
 
+use std::rc::Rc;
+
 use kvs_process::store::Catalog;
+use kvs_sim::Recording;
 use kvs_sim::schedule::Schedule;
 
 use super::second_run;
@@ -136,19 +139,39 @@ pub const OPENINGS: [ComparisonOpening; 7] = [
 /// Returns the opening with this name, or the first one if the name is empty. Returns `None` if there is no such
 /// opening, or if the catalog lacks one of its stores.
 pub(super) fn start(name: &str, catalog: &Catalog) -> Option<Start> {
-    let ComparisonOpening {
-        stores: [first, second],
-        schedule,
-        ..
-    } = OPENINGS
+    let opening = OPENINGS
         .iter()
         .find(|opening| opening.name == name || name.is_empty())?;
+    opening.start(catalog)
+}
 
-    let text = format!("zoo {first}{SETUP}{schedule}");
-    let start = Opening::from_schedule(Schedule::parse(&text, catalog).ok()?)
-        .ok()?
-        .into_own_start();
-    let store = second_store(second, &start.recording.config, catalog).ok()?;
-    let second = second_run(&start.recording, store).ok()?;
-    Some(start.versus(second))
+/// Finds the opening that two runs have begun with, so that a link keeps its task.
+pub(super) fn recognize(first: &Recording, second: &Recording, catalog: &Catalog) -> Option<Rc<Opening>> {
+    let has_same_stores = |opening: &&ComparisonOpening| {
+        let names = opening.stores.map(|store| store.split(' ').next());
+        names == [first, second].map(|run| Some(run.config.name()))
+    };
+    let is_continued = |start: &Start| {
+        let has_same_options = start.recording.config == first.config
+            && start.second.as_ref().is_some_and(|run| run.config == second.config);
+        has_same_options && first.inputs().starts_with(start.recording.inputs())
+    };
+    let mut starts = OPENINGS
+        .iter()
+        .filter(has_same_stores)
+        .filter_map(|opening| opening.start(catalog));
+    starts.find(is_continued)?.opening
+}
+
+impl ComparisonOpening {
+    fn start(&self, catalog: &Catalog) -> Option<Start> {
+        let [first, second] = self.stores;
+        let text = format!("zoo {first}{SETUP}{}", self.schedule);
+        let start = Opening::from_schedule(Schedule::parse(&text, catalog).ok()?)
+            .ok()?
+            .into_own_start();
+        let store = second_store(second, &start.recording.config, catalog).ok()?;
+        let second = second_run(&start.recording, store).ok()?;
+        Some(start.versus(second))
+    }
 }
