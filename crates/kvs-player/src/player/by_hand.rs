@@ -229,7 +229,10 @@ impl Player {
         if nodes.len() > TIMEOUTS_NODES_MAX {
             return Vec::new();
         }
-        nodes.filter_map(|node| self.sim().timeout(node)).collect()
+        // A timer that expires by itself at the instant of the next move can't be fired in that move.
+        let mut next = self.sim().clone();
+        next.advance_to(self.now() + TICK, &mut ());
+        nodes.filter_map(|node| next.timeout(node)).collect()
     }
 
     /// Returns the request that has ended in the move at this instant, if one has.
