@@ -1,6 +1,6 @@
 //! Says what has happened in a run of `kvs-sim`, and why.
 //!
-//! Facts and words are kept apart. `events` records a replay, [`lesson`] finds the facts about the end of an action,
+//! `events` records a replay, [`lesson`] finds the facts about the end of an action,
 //! and `narrator` has the sentences. So to find the source of a sentence, begin with the kind of text that it is in:
 //!
 //! | text | module |

@@ -51,10 +51,14 @@ impl ActionNarrator<'_> {
     }
 
     fn after_crash(&self) -> &'static str {
-        if self.lookahead.config().servers == 1 {
+        let config = self.lookahead.config();
+        let world = self.lookahead.end.sim().world();
+        if config.servers == 1 {
             "There is no other server to take over."
-        } else {
+        } else if config.server_ids().any(|server| world.is_up(server)) {
             NOT_TOLD
+        } else {
+            ""
         }
     }
 
@@ -162,9 +166,9 @@ impl ActionNarrator<'_> {
             self.narrator.name_nodes(few)
         };
         let reason = if nodes.iter().all(|node| config.is_server(*node)) {
-            "Only clients can still get across."
+            "It lets the messages of clients through."
         } else {
-            "Both sides keep running, but no message gets across."
+            "No message gets across."
         };
         Caption::new(format!("A wall cuts off {who}.")).because(reason)
     }

@@ -38,6 +38,15 @@ pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
                     _ => sentence(fact, narrator),
                 };
             }
+            Fact::Lacks(lack) if lack.is_hopeless() => {
+                // "So" follows from all servers that are out of reach, also from those whose answers are lost later.
+                for (node, why) in &lack.absent {
+                    if absent.iter().all(|(other, _)| other != node) {
+                        absent.push((*node, *why));
+                    }
+                }
+                rest = join([rest, sentence(fact, narrator)]);
+            }
             other => rest = join([rest, sentence(other, narrator)]),
         }
     }

@@ -312,11 +312,11 @@ fn a_wall_says_whether_clients_get_across() {
 
     assert_eq!(
         reason_of("cut Lima | Berlin Tokyo"),
-        "Only clients can still get across."
+        "It lets the messages of clients through."
     );
     assert_eq!(
         reason_of("cut Lima | Berlin Tokyo Alice Bob"),
-        "Both sides keep running, but no message gets across."
+        "No message gets across."
     );
 }
 

@@ -12,6 +12,7 @@ use crate::support::catalog;
 
 const ACTIONS: u32 = 12;
 const MOVES_BY_HAND: u32 = 6;
+const MOVES_THROUGHOUT: u32 = 60;
 /// The pauses between two actions, in milliseconds. The short ones let requests overlap.
 const PAUSES: [u64; 6] = [1, 30, 150, 700, 3_000, 9_000];
 /// Stores with other options than their defaults, which give other kinds of captions.
@@ -51,6 +52,21 @@ pub(super) fn play(store: &str, seed: u64, mut check: impl FnMut(&Player)) {
         let pause = Span::from_ms(reader.pick(&PAUSES));
         let next = reader.player.now() + pause;
         apply(&mut reader.player, Command::Seek(next));
+    }
+}
+
+/// Calls `check` after each move of a reader who is the network throughout.
+pub(super) fn play_by_hand(store: &str, seed: u64, mut check: impl FnMut(&Player)) {
+    let mut reader = Reader::new(store, seed);
+    apply(&mut reader.player, Command::BeTheNetwork);
+    for _ in 0..MOVES_THROUGHOUT {
+        let mut command = reader.careful_move().unwrap_or_else(|| reader.random_move());
+        // Waiting for nothing takes long to simulate, so the reader seldom does.
+        if command == Command::StepForward && reader.player.next_move_label().is_none() && reader.random.choose(8) > 0 {
+            command = Command::input(reader.random_call());
+        }
+        apply(&mut reader.player, command);
+        check(&reader.player);
     }
 }
 
@@ -136,6 +152,24 @@ impl Reader {
             }
         };
         Input::call(client, op, None)
+    }
+
+    /// Delivers a single message, or fires a timer. Returns `None` to leave the move to [`Self::random_move`].
+    fn careful_move(&mut self) -> Option<Command> {
+        let mut waiting = self.player.sim().waiting_messages();
+        waiting.retain(|message| !self.player.world().would_overtake(message.id));
+        let timeouts = &self.player.position()?.timeouts;
+        let choice = self.random.choose(100) as usize;
+        match choice % 10 {
+            0..6 => {
+                let message = waiting.get(choice % waiting.len().max(1))?;
+                Some(Command::input(Input::message(message.id, Fate::Deliver)))
+            }
+            6 => Some(Command::Inputs(
+                timeouts.get(choice / 10 % timeouts.len().max(1))?.inputs.clone(),
+            )),
+            _ => None,
+        }
     }
 
     fn random_move(&mut self) -> Command {

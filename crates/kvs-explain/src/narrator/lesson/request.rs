@@ -186,7 +186,7 @@ fn silence(
             .is_some_and(|found| found.obstacle.is_lasting() && found.circumstance != Some(Circumstance::BeyondRepair));
         let condition = if can_be_repaired { "Without a repair, " } else { "" };
         let when = if request.began > request.called {
-            format!("{} after sending this request", span(wait))
+            format!("{} after the request before it has ended", span(wait))
         } else {
             format!("after {}", span(wait))
         };

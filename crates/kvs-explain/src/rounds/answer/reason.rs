@@ -205,7 +205,14 @@ impl<'a> ReasonWriter<'a> {
     fn explain_silence(&self) -> Option<String> {
         let Reaction { node, steps, sent, .. } = self.reaction;
         if let Some(obstacle) = steps.iter().find_map(|step| step.obstacle.as_ref()) {
-            return Some(waits::obstacle(obstacle, self.narrator));
+            return Some(match obstacle {
+                // The user holds all messages, so that is no obstacle.
+                Obstacle::Wait(lack) => {
+                    let lack = Shortfall::ignoring_holds(lack.server, &lack.wait, self.world());
+                    waits::obstacle(&Obstacle::Wait(lack.into()), self.narrator)
+                }
+                Obstacle::Unreachable { .. } => waits::obstacle(obstacle, self.narrator),
+            });
         }
         if sent.iter().any(|sent| matches!(sent.message, Message::Redirect { .. })) {
             let status = self.world().node(*node).status();

@@ -9,6 +9,7 @@ use kvs_sim::{Input, Runner, Sim, Trace, TraceEntry};
 /// Longer than a client takes to give up on all requests of a run.
 const PATIENCE: Span = Span::from_secs(90);
 
+#[derive(Default)]
 pub(super) struct Evidence {
     /// The latest request, if the sentences are about that.
     pub request: Option<Attempt>,

@@ -5,6 +5,7 @@
 
 mod evidence;
 mod faults;
+mod moves;
 mod reach;
 mod requests;
 mod values;
@@ -86,7 +87,8 @@ fn parts<'a>(template: &str, text: &'a str) -> Option<Vec<&'a str>> {
         return (template == text).then(Vec::new);
     };
     let text = text.strip_prefix(start)?;
-    text.char_indices().find_map(|(end, _)| {
+    let mut ends = text.char_indices().map(|(end, _)| end).chain([text.len()]);
+    ends.find_map(|end| {
         let later = parts(rest, &text[end..])?;
         Some([vec![&text[..end]], later].concat())
     })

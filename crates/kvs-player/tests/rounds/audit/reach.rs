@@ -112,7 +112,7 @@ pub(super) const TEMPLATES: &[Template] = &[
 ];
 
 /// Returns the servers that have answered a wait, or still can.
-fn helpers(wait: &Wait, server: NodeId, world: &World) -> Vec<NodeId> {
+pub(super) fn helpers(wait: &Wait, server: NodeId, world: &World) -> Vec<NodeId> {
     let can_help = |other: &NodeId| wait.answered.contains(other) || absence(world, server, *other).is_none();
     wait.among.iter().copied().filter(can_help).collect()
 }
@@ -125,7 +125,7 @@ fn is_hopeless(wait: &Wait, server: NodeId, world: &World) -> bool {
 }
 
 /// Whether words such as `only 2 (counting itself)` count these servers, as seen by `server`.
-fn is_count(words: &str, servers: &[NodeId], server: NodeId) -> bool {
+pub(super) fn is_count(words: &str, servers: &[NodeId], server: NodeId) -> bool {
     match words {
         "none" => servers.is_empty(),
         "none of the others" => servers == [server],
@@ -159,7 +159,7 @@ impl Audit<'_> {
         states.flat_map(move |state| waits(state.world(), server).into_iter().map(move |wait| (state, wait)))
     }
 
-    fn is_goal(&self, words: &str, wait: &Wait) -> bool {
+    pub(super) fn is_goal(&self, words: &str, wait: &Wait) -> bool {
         let names = self.player.names();
         words == names.replace_debug_ids(&names.replace_ids(&wait.goal))
     }

@@ -61,7 +61,7 @@ pub(super) const TEMPLATES: &[Template] = &[
         Some(has_fault && audit.clause_holds(parts[0]))
     }),
     ("* gives up after *.", |audit, parts| audit.gives_up(parts, false)),
-    ("* gives up * after sending this request.", |audit, parts| {
+    ("* gives up * after the request before it has ended.", |audit, parts| {
         audit.gives_up(parts, true)
     }),
     ("The request had to wait until * had taken over.", |audit, parts| {
@@ -134,7 +134,7 @@ fn milliseconds(text: &str) -> Option<u64> {
     format!("{whole}{fraction:0<3}").parse().ok()
 }
 
-fn is_span(text: &str, span: Span) -> bool {
+pub(super) fn is_span(text: &str, span: Span) -> bool {
     milliseconds(text) == Some(span.as_us() / 1_000)
 }
 
