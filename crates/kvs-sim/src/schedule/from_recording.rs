@@ -59,7 +59,7 @@ fn advance_statement(replay: &Replay, moment: Moment) -> Statement {
     }
 }
 
-/// Like [`input_statement`], for a puzzle. There, a statement needs no number to select the newest matching message.
+/// Returns the statement for an input of a puzzle. There, it needs no number to select the newest matching message.
 pub fn puzzle_statement(input: &Input, world: &World) -> Option<Statement> {
     let mut statement = input_statement(input, world)?;
     if let Input::Message { id, .. } = input

@@ -259,10 +259,7 @@ fn leading_number(words: &str) -> Option<u64> {
 }
 
 fn has_command(entry: &LogEntry, text: &str) -> bool {
-    entry
-        .command
-        .as_ref()
-        .is_some_and(|command| command.brief().to_string() == text)
+    entry.command.as_ref().is_some_and(|command| command.brief() == text)
 }
 
 fn false_sentences(player: &Player, runner: &mut Runner, used: &mut BTreeSet<&'static str>) -> Vec<String> {

@@ -93,7 +93,7 @@ pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<P
 /// Returns the recent confirmed puts that are lost and whose key `is_relevant`, the latest first. `endangered` has the
 /// values that a server is known to have had when it crashed.
 ///
-/// Unlike [`durability`], this also judges a store without replicas while one of its servers is down.
+/// Unlike the check of durability, this also judges a store without replicas while one of its servers is down.
 pub fn lost_puts<'a>(
     run: &CheckedRun<'a>,
     is_relevant: &dyn Fn(&Key) -> bool,
