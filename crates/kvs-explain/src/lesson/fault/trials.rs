@@ -188,7 +188,8 @@ impl<'a> Trials<'a> {
         let waits = waits_of(trial.server, world);
         let alike = waits.iter().filter(|wait| wait.reason == trial.wait.reason);
         let mut shortfalls = alike.map(|wait| Shortfall::new(trial.server, wait, world));
-        if let Some(real) = shortfalls.find(|real| real.is_hopeless() == trial.is_hopeless()) {
+        // An answer from before the fault no longer counts once the server tries again.
+        if let Some(real) = shortfalls.find(|real| real.is_hopeless() == trial.is_hopeless() && !real.has_lost_voter) {
             *trial = real;
         }
     }
