@@ -36,7 +36,7 @@ pub enum Obstacle {
 pub struct Shortfall {
     /// The server that waits.
     pub server: NodeId,
-    /// What it waits for.
+    /// The wait that this server states.
     pub wait: Wait,
     /// The servers that haven't answered, and are out of its reach.
     pub absent: Vec<(NodeId, Absence)>,

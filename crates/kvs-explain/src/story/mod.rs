@@ -38,7 +38,7 @@ use crate::narrator::Naming;
 pub struct Failure<'a> {
     /// When it happens.
     pub at: Time,
-    /// What is violated.
+    /// The violation that the story leads to.
     pub violation: &'a Violation,
     /// The operations that show it, if it is about what clients see.
     pub evidence: &'a [Operation],

@@ -180,7 +180,10 @@ impl Consequence {
         }
 
         // A request without a reply matters more than the values on the replicas.
-        let last = run.operations().last().filter(|_| !ending.blocks_requests());
+        if ending.blocks_requests() {
+            return found;
+        }
+        let last = run.operations().last();
         let Some(copies) = last.and_then(|last| Copies::new(last.op(), run, sim)) else {
             return found;
         };

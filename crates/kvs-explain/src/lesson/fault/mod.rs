@@ -129,9 +129,15 @@ impl FaultWatch {
         let trials = Trials::run(&self.settled, recording, work);
 
         let blockers = trials.main_blockers();
-        let has_traffic = recording.has_traffic(before.now());
-        let backlog = lasting_wait(recorder).filter(|_| !has_traffic).map(Coping::Backlog);
-        let coping = backlog.or_else(|| trials.coping()).filter(|_| blockers.is_empty());
+        let coping = if !blockers.is_empty() {
+            None
+        } else if !recording.has_traffic(before.now())
+            && let Some(wait) = lasting_wait(recorder)
+        {
+            Some(Coping::Backlog(wait))
+        } else {
+            trials.coping()
+        };
 
         let leads = |leader: NodeId, world: &World| world.is_up(leader) && world.node(leader).status().leads;
         let mut ending = FaultEnding {

@@ -144,7 +144,8 @@ impl RequestWatch<'_> {
 
         if config.sites() > 1 && sent.all(|sent| log.messages[*sent].to == server) {
             let router = recorder.world().node(self.client).as_client()?.router();
-            let (is_chosen_by_user, is_write) = (false, false);
+            let is_chosen_by_user = false;
+            let is_write = false;
             let read_moves_on = router.retry_target(server, is_chosen_by_user, is_write) != server;
             return Some(if self.op.is_write() && read_moves_on {
                 let fails_over = self
@@ -230,7 +231,10 @@ fn is_served_after_repair(mut sim: Sim, client: NodeId, op: &KVSOperation, work:
 
 /// Returns the view service, if the store has one for all its keys.
 pub(in crate::lesson) fn view_service(config: &ClusterConfig) -> Option<NodeId> {
-    config.view_service(NodeId(0)).filter(|_| config.sharding.is_none())
+    if config.sharding.is_some() {
+        return None;
+    }
+    config.view_service(NodeId(0))
 }
 
 fn principle(obstacle: &Obstacle, config: &ClusterConfig, world: &World) -> Principle {

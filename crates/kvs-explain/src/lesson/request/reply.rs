@@ -115,7 +115,8 @@ impl RequestWatch<'_> {
         let trade_off = self.chain(log).find_map(|step| self.progress[step].trade_off);
         let principle = match &work {
             Some(Basis::Wait(_, wait) | Basis::HiddenWrite(_, wait)) => wait.reason,
-            _ => trade_off.filter(|_| is_confirmation).unwrap_or_default(),
+            _ if is_confirmation => trade_off.unwrap_or_default(),
+            _ => "",
         };
         let refusal = end.outcome.is_refused().then(|| self.refusal(log)).flatten();
         let first_copy = self.progress.iter().position(|progress| progress.stores_write);

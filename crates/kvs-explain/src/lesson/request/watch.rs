@@ -192,9 +192,11 @@ impl<'a> RequestWatch<'a> {
     /// Iterates backward over the chain of reactions that has ended the call.
     pub(super) fn chain(&self, log: &EventLog) -> impl Iterator<Item = usize> {
         let last = self.end.as_ref().map(|end| end.step);
-        let is_after_root = |step: &usize| Some(*step) > self.root;
         successors(last, move |step| {
-            self.reacts_to(*step, log).filter(|_| is_after_root(step))
+            if Some(*step) <= self.root {
+                return None;
+            }
+            self.reacts_to(*step, log)
         })
     }
 

@@ -128,7 +128,11 @@ fn coping(coping: &Coping, narrator: &Narrator<'_>) -> String {
             )
         }
         Coping::Alone(server, absent) => {
-            let absence = waits::common_absence(absent, narrator).filter(|_| narrator.config.replication().gossips());
+            let absence = if narrator.config.replication().gossips() {
+                waits::common_absence(absent, narrator)
+            } else {
+                None
+            };
             let drift = absence.map(|absence| capitalize(format!("{absence}, so the replicas can drift apart.")));
             let alone = format!(
                 "{} confirms a write without waiting for other replicas.",
