@@ -16,6 +16,7 @@ use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Recording, TraceEvent};
 use kvs_web::model::code;
 use kvs_web::model::guide::GuidedPlayer;
+use kvs_web::model::shown_code;
 use kvs_web::model::start::Start;
 
 use self::source::read;
@@ -27,7 +28,7 @@ fn at_end_of(schedule: &str) -> GuidedPlayer {
 }
 
 fn shown_function(run: &GuidedPlayer) -> String {
-    read(code::latest(run).unwrap().line).function
+    read(shown_code::latest(run).unwrap().line).function
 }
 
 const GOSSIPED_WRITE: &str = "\
@@ -39,7 +40,7 @@ run 5s";
 fn the_pane_stays_at_the_last_merge_during_idle_gossip() {
     let run = at_end_of(GOSSIPED_WRITE);
 
-    let shown = code::latest(&run).unwrap();
+    let shown = shown_code::latest(&run).unwrap();
 
     let text = read(shown.line).text;
     assert!(text.contains("store.merge("), "{text}");
@@ -54,7 +55,7 @@ fn the_pane_shows_the_upcoming_handler_while_a_request_is_on_its_way() {
     let _changes = run.apply(Command::Seek(Time::ZERO)).unwrap();
     let _changes = run.apply(Command::Play).unwrap();
 
-    let shown = code::latest(&run).unwrap();
+    let shown = shown_code::latest(&run).unwrap();
 
     assert!(shown.is_upcoming, "{}", shown.description);
     assert_eq!(read(shown.line).function, "serve");
@@ -75,7 +76,7 @@ fn the_pane_does_not_come_to_rest_on_a_proxy() {
     let mut run = at_end_of(PAXOS_WRITE);
     run.display.shows_code = true;
 
-    let (file, _) = code::latest(&run).unwrap().line.location().unwrap();
+    let (file, _) = shown_code::latest(&run).unwrap().line.location().unwrap();
 
     assert!(file.starts_with("kvs-core/src/stores/paxos/"), "{file}");
     assert!(!file.contains("proxy"), "{file}");
@@ -143,7 +144,7 @@ fn a_selected_message_has_its_line_until_it_arrives() {
 
 #[test]
 fn the_pane_names_a_safety_rule_that_is_turned_off() {
-    let rules = code::rules_off(&at_end_of("zoo raft vote-once=off"));
+    let rules = shown_code::rules_off(&at_end_of("zoo raft vote-once=off"));
 
     assert!(rules.starts_with("vote-once=off "), "{rules}");
     assert_eq!(rules.lines().count(), 1, "{rules}");
@@ -151,7 +152,7 @@ fn the_pane_names_a_safety_rule_that_is_turned_off() {
 
 #[test]
 fn the_pane_does_not_name_ordinary_options() {
-    let rules = code::rules_off(&at_end_of("zoo replicated journal=on replicas=5"));
+    let rules = shown_code::rules_off(&at_end_of("zoo replicated journal=on replicas=5"));
 
     assert_eq!(rules, "");
 }

@@ -4,7 +4,6 @@
 //! an ordinary [`Process`](crate::Process). It gives each server a single-threaded runtime, whose clock moves only with
 //! simulated time.
 
-mod context;
 mod runtime;
 mod server;
 
@@ -14,9 +13,9 @@ use std::time::Duration;
 use kvs_process::message::{PlainMessage, TimerName};
 use kvs_process::store::ProcessOptions;
 
-pub use self::context::AsyncContext;
 use self::server::NoState;
 pub use self::server::Tokio;
+pub use self::server::context::AsyncContext;
 use crate::status::{Label, ServerStatus, Wait};
 use crate::values::KeyValue;
 use crate::{NodeId, Request, StateMachine};

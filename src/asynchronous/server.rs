@@ -3,13 +3,16 @@
 //! Each request, message or action spawns a task on the server's runtime, and the step lasts until all tasks are
 //! waiting. A periodic tick lets tokio's own timers fire when nothing else happens.
 
+pub(super) mod context;
+
 use std::sync::Arc;
 use std::{fmt, future};
 
 use tokio::sync::SetOnce;
 
+use self::context::AsyncContext;
+use super::AsyncProcess;
 use super::runtime::SteppedRuntime;
-use super::{AsyncContext, AsyncProcess};
 use crate::status::{Label, ServerStatus, Wait};
 use crate::values::KeyValue;
 use crate::{Context, NodeId, Process, Request, StateMachine};

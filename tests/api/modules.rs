@@ -1,7 +1,7 @@
 //! Checks that the modules of each crate of the workspace don't depend on each other in a cycle.
 //!
-//! The test compares a crate's top-level modules, each with everything below it. It follows re-exports, except those
-//! with `*`. Modules of tests may use anything.
+//! The test compares the modules that have the same parent, each with everything below it. It follows re-exports,
+//! except those with `*`. A module and its parent may use each other, and modules of tests may use anything.
 
 mod graph;
 
@@ -67,20 +67,6 @@ fn no_modules_depend_on_each_other_in_a_cycle() {
 }
 
 #[test]
-fn the_files_of_the_stage_and_of_the_rounds_form_no_cycle() {
-    for (name, module) in [("kvs-draw", "stage"), ("kvs-explain", "rounds")] {
-        let folder = Path::new(env!("CARGO_MANIFEST_DIR"))
-            .join("crates")
-            .join(name)
-            .join("src");
-        let mut krate = Crate::new(name, &folder);
-        krate.read(&folder.join("lib.rs"));
-
-        assert_eq!(krate.cycles_within(&[module]), [""; 0]);
-    }
-}
-
-#[test]
 fn cycles_are_found_through_imports_paths_macros_and_reexports() {
     let source = "
         pub use c::C as Renamed;
@@ -93,5 +79,31 @@ fn cycles_are_found_through_imports_paths_macros_and_reexports() {
 
     krate.visit_file(&syn::parse_file(source).unwrap());
 
-    assert_eq!(krate.cycles(), ["x: a -> b", "x: b -> c", "x: c -> d", "x: d -> a"]);
+    assert_eq!(
+        krate.cycles(),
+        [
+            r#"x::a -> x::b: {"b"}"#,
+            r#"x::b -> x::c: {"Renamed"}"#,
+            r#"x::c -> x::d: {"D", "d"}"#,
+            r#"x::d -> x::a: {"a"}"#,
+        ]
+    );
+}
+
+#[test]
+fn cycles_are_found_at_any_depth() {
+    let source = "
+        mod a {
+            pub struct A;
+            mod b { pub struct B; use super::{A, c::C}; }
+            mod c { pub struct C; use super::b::B; }
+        }";
+    let mut krate = Crate::new("x", Path::new(""));
+
+    krate.visit_file(&syn::parse_file(source).unwrap());
+
+    assert_eq!(
+        krate.cycles(),
+        [r#"x::a::b -> x::a::c: {"C"}"#, r#"x::a::c -> x::a::b: {"B"}"#]
+    );
 }

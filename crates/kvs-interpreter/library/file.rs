@@ -1,8 +1,8 @@
 // The interpreter's version of the `kvs_zoo` API with which a standalone file composes and describes its store.
 //
 // This file is interpreted, never compiled, and is kept compact because it ships in the download. `README.md` describes
-// its dialect of Rust. `src/store/file` calls the `entry_…` functions and decodes their results, so fields and variants
-// must stay in the same order as in the compiled types.
+// its dialect of Rust. `src/store/hooks` calls the `entry_…` functions, whose results are decoded. So fields and
+// variants must stay in the same order as in the compiled types.
 
 // Type-checks only if the reader's types implement the traits that the real `Process` requires.
 fn entry_derives() { demand::<ProcessState, ProcessMessage, ProcessTimer>() }

@@ -7,12 +7,12 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use kvs_lesson::library::Library;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Keyless, Outcome, Value, Version};
-use kvs_process::options::parse_span;
 use kvs_process::time::Span;
 use serde_json::json;
 
+use super::outcome;
 use super::output::{OutputFormat, Status, say, warn};
-use super::{outcome, steps};
+use super::steps::{self, parse_ttl};
 use crate::encryption::Secret;
 use crate::session::ClientSession;
 use crate::{Result, error};
@@ -269,12 +269,6 @@ impl Put {
             (None, None) => KVSOperation::Put(key, value),
         })
     }
-}
-
-pub(super) fn parse_ttl(text: &str) -> Result<Span> {
-    parse_span(text)
-        .filter(|ttl| *ttl > Span::ZERO)
-        .ok_or_else(|| error("expected a time, such as 200ms or 10s"))
 }
 
 fn parse_version(text: &str) -> Result<Version> {

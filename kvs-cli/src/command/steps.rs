@@ -6,9 +6,9 @@
 
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{BatchOperation, KVSOperation, Key, Value};
+use kvs_process::options::parse_span;
 use kvs_process::time::Span;
 
-use super::request::parse_ttl;
 use crate::{Result, error};
 
 /// The words of one step, beginning with its verb.
@@ -158,4 +158,10 @@ fn unknown_step(step: &[&str], expected: &str) -> crate::Error {
         "`{}`: expected {expected}, with a comma and a space between steps",
         step.join(" ")
     ))
+}
+
+pub(super) fn parse_ttl(text: &str) -> Result<Span> {
+    parse_span(text)
+        .filter(|ttl| *ttl > Span::ZERO)
+        .ok_or_else(|| error("expected a time, such as 200ms or 10s"))
 }

@@ -9,10 +9,10 @@ mod freeze_frame;
 mod pace;
 mod passage;
 mod still;
+mod still_kind;
 
 use std::rc::Rc;
 
-pub(crate) use freeze_frame::{FreezeFrame, notes_until};
 use kvs_draw::figure::{self, Drawing};
 use kvs_draw::stage::{RequestButton, StageOptions};
 use kvs_player::Player;
@@ -23,11 +23,13 @@ use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{LineError, LineProblem, SceneHeader, Schedule, Statement};
-pub use pace::Pace;
-pub(crate) use passage::FIRST_PASSAGE;
-pub use passage::{Cue, CueEffect, Passage, PassageText, Question, ScenePart};
-pub use still::{Moments, Still, StillKind, UnknownStillKind};
 
+pub(crate) use self::freeze_frame::{FreezeFrame, notes_until};
+pub use self::pace::Pace;
+pub(crate) use self::passage::FIRST_PASSAGE;
+pub use self::passage::{Cue, CueEffect, Passage, PassageText, Question, ScenePart};
+pub use self::still::{Moments, Still};
+pub use self::still_kind::{StillKind, UnknownStillKind};
 use crate::library::Library;
 use crate::puzzle::Puzzle;
 

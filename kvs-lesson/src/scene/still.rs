@@ -4,14 +4,13 @@
 //! an optional caption on top. A [`Still`] chooses the pictures and their size, and [`Moments`] chooses the panels.
 
 use std::slice;
-use std::str::FromStr;
 
 use kvs_draw::figure::{self, Drawing};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::{STYLES, floor_to_usize};
-use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
+use super::still_kind::StillKind;
 use super::{FIRST_PASSAGE, FreezeFrame, Passage, PassageText, Scene, ScenePart};
 use crate::emphasis::without_markup;
 
@@ -22,43 +21,6 @@ const PANEL_WIDTH_MIN: f64 = 340.0;
 const GAP: f64 = 16.0;
 /// The text that stands in for the pictures of a scene about a lattice.
 const LATTICE_NOTICE: &str = "This lattice is computed from its code, so only the playground can draw it.";
-
-/// The kind of picture to draw in a `Still`: the stage or a figure.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StillKind {
-    /// The clients, servers and messages.
-    Stage,
-    /// A figure that shows one aspect of the run, such as the logs.
-    Figure(Figure),
-}
-
-/// A name that refers to neither the stage nor a figure.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("choose among stage, {}", Figure::ALL.map(Figure::name).join(", "))]
-pub struct UnknownStillKind;
-
-impl FromStr for StillKind {
-    type Err = UnknownStillKind;
-
-    fn from_str(name: &str) -> Result<Self, Self::Err> {
-        match Figure::named(name) {
-            Some(figure) => Ok(Self::Figure(figure)),
-            // Also accept `network`, which is the name for the stage in the HTML attribute `figure`.
-            None if name == "stage" || name == "network" => Ok(Self::Stage),
-            None => Err(UnknownStillKind),
-        }
-    }
-}
-
-impl StillKind {
-    /// Whether the picture shows the history of the run rather than a single moment.
-    pub fn shows_history(self) -> bool {
-        !matches!(
-            self,
-            Self::Stage | Self::Figure(Figure::Logs | Figure::Ring | Figure::Disk)
-        )
-    }
-}
 
 /// The moments of a run that a still picture shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

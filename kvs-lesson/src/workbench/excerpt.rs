@@ -87,3 +87,11 @@ pub(super) fn indent_of(text: &str) -> &str {
 pub(super) fn line_number(count: usize) -> u32 {
     u32::try_from(count).unwrap_or(u32::MAX)
 }
+
+pub(super) fn indented(lines: &[String], indent: &str) -> String {
+    indent.to_owned() + &lines.join(&format!("\n{indent}"))
+}
+
+pub(super) fn line_breaks(text: &str) -> u32 {
+    line_number(text.matches('\n').count())
+}

@@ -9,92 +9,20 @@
 
 use std::ops::Range;
 
-use diffy::{DiffOptions, Line, Patch};
+use diffy::Line;
 use kvs_process::store::ClusterConfig;
 use kvs_sim::schedule::{FoldedLines, Hole, ShownCode, Suggestion};
-use serde::{Deserialize, Serialize};
 
-use super::excerpt::{find_excerpt, indent_of, line_number};
-use super::scaffold::{PLACEHOLDER, Scaffold};
+use super::draft::{Answer, Draft};
+use super::excerpt::{indented, line_breaks, line_number};
+use super::patch::{PATCH_CONTEXT_LINES, PATCH_HEADER_LINES, apply_patch, diff, solution_index};
+use super::scaffold::Scaffold;
 use super::source::SourceFile;
 use super::{Chapter, ExerciseError};
 use crate::scene::Scene;
 
 /// The size limit of a scene with a hole. A scene may come from an untrusted link, and its code goes into the editor.
 const SCENE_BYTES_MAX: usize = 20_000;
-/// The number of unchanged lines that a patch includes on each side of a change.
-const PATCH_CONTEXT_LINES: u32 = 1;
-/// A unified diff starts with a `---` line and a `+++` line, which name the files.
-const PATCH_HEADER_LINES: usize = 2;
-
-/// The text in the editor.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Draft {
-    /// The lines before the hole, each with its line break.
-    pub before: String,
-    /// The lines of the hole, without the last line break.
-    pub code: String,
-    /// The lines after the hole.
-    pub after: String,
-}
-
-impl Draft {
-    /// Wraps a standalone file, which is treated as one big hole.
-    pub fn whole(text: &str) -> Self {
-        Self {
-            before: String::new(),
-            code: text.strip_suffix('\n').unwrap_or(text).into(),
-            after: String::new(),
-        }
-    }
-
-    /// Returns the whole file.
-    pub fn text(&self) -> String {
-        [&self.before, &self.code, "\n", &self.after].concat()
-    }
-
-    /// Returns the line numbers of the hole, counting from 1.
-    pub fn hole(&self) -> Range<u32> {
-        let first = line_breaks(&self.before) + 1;
-        first..first + line_breaks(&self.code) + 1
-    }
-
-    /// Creates a draft from `file` by replacing the lines of `hole` with the exercise's starting code.
-    pub(crate) fn from_hole(hole: &Hole, file: &str) -> Result<Self, ExerciseError> {
-        let Range { start, end } = find_excerpt(&hole.lines, file)?;
-        let code = indented(&hole.code, indent_of(&file[start..]));
-        Ok(Self {
-            before: file[..start].into(),
-            code,
-            after: file[end..].into(),
-        })
-    }
-
-    /// Returns the file with [`PLACEHOLDER`] in place of the hole's code.
-    fn with_placeholder(&self) -> String {
-        [&self.before, PLACEHOLDER, &self.after].concat()
-    }
-
-    /// Puts `code` in place of the [`PLACEHOLDER`] in `text`. Returns `None` if there is no placeholder.
-    fn fill_placeholder(text: &str, code: String) -> Option<Self> {
-        let (before, after) = text.split_once(PLACEHOLDER)?;
-        Some(Self {
-            before: before.into(),
-            code,
-            after: after.into(),
-        })
-    }
-}
-
-/// A reader's changes, as they are saved and shared. Saving only the changes keeps an answer valid when a new version
-/// of the book edits other parts of the file.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Answer {
-    /// The lines of the hole.
-    pub code: String,
-    /// The changes outside of the hole, as a unified diff. Empty if there are none.
-    pub patch: String,
-}
 
 /// The file of a scene's store as plain Rust, with a hole.
 pub struct Exercise {
@@ -265,18 +193,6 @@ impl Exercise {
     }
 }
 
-/// Returns the index of the book's answer, which is the first suggestion that is marked as right.
-pub(super) fn solution_index(hole: &Hole) -> Result<usize, ExerciseError> {
-    hole.suggestions
-        .iter()
-        .position(|suggestion| suggestion.answer.is_right)
-        .ok_or(ExerciseError::NoSolution)
-}
-
-pub(super) fn apply_patch(text: &str, patch: &str) -> Option<String> {
-    diffy::apply(text, &Patch::from_str(patch).ok()?).ok()
-}
-
 /// Returns a copy of `config` in which every safety rule is switched on.
 pub(super) fn with_all_rules(config: &ClusterConfig) -> ClusterConfig {
     let mut fixed = config.clone();
@@ -285,18 +201,4 @@ pub(super) fn with_all_rules(config: &ClusterConfig) -> ClusterConfig {
         debug_assert!(switched.is_ok(), "a rule is a switch");
     }
     fixed
-}
-
-fn diff<'a>(old: &'a str, new: &'a str) -> Patch<'a, str> {
-    DiffOptions::new()
-        .set_context_len(PATCH_CONTEXT_LINES as usize)
-        .create_patch(old, new)
-}
-
-pub(super) fn indented(lines: &[String], indent: &str) -> String {
-    indent.to_owned() + &lines.join(&format!("\n{indent}"))
-}
-
-fn line_breaks(text: &str) -> u32 {
-    line_number(text.matches('\n').count())
 }

@@ -11,14 +11,14 @@ use std::ops::RangeInclusive;
 
 use kvs_draw::figure::{CursorStop, format_duration};
 use kvs_explain::story::StoryStep;
-use kvs_interpreter::{Aspect, Difference, Error, LineValues, PANIC};
+use kvs_interpreter::{Aspect, PANIC};
 use kvs_process::store::{EncodedConfig, Names};
 use kvs_process::time::{Span, Time};
 use kvs_search::explore::Counterexample;
-use serde::{Deserialize, Serialize};
 
 use super::failure::FailingRun;
 use super::steps::{RecordedStep, StepPosition, record_steps};
+use super::traced_run::{TracedRun, TracedStep};
 use super::{DebuggedRun, TestVerdict, Tester};
 
 /// If the story of a run has more steps than this, the debugger skips ahead to shortly before the reader's mistake.
@@ -32,40 +32,6 @@ const NEIGHBORS_MAX: usize = 12;
 const FULL_RUN_STEPS_MAX: usize = 100;
 /// How much simulated time the debugger shows around the reader's mistake, and around a request that gets no answer.
 const CONTEXT: Span = Span::from_ms(500);
-
-/// A run of the reader's code as plain data, so that the main thread can show it without running the code.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TracedRun {
-    /// The violation, in a sentence or two. Empty if the code violates nothing, and only acts differently from the
-    /// book's answer.
-    pub headline: String,
-    /// The number of servers in the run, if the test has used a larger cluster than the reader's scene shows.
-    pub servers: Option<u32>,
-    /// The steps that the reader can go through. Never empty.
-    pub steps: Vec<TracedStep>,
-    /// The data from which a worker draws the run.
-    pub run: DebuggedRun,
-    /// The line at which the code panics, if it does.
-    pub panic: Option<Error>,
-    /// The index of the chapter's rule that has the mistake. `steps` shows the values of that rule's lines.
-    pub rule: usize,
-}
-
-/// A step of a [`TracedRun`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TracedStep {
-    /// When the step happens, such as `in move 3` or `at 1.2 s`.
-    pub when: String,
-    /// The event, in a sentence or two.
-    pub caption: String,
-    /// The name of the server that ran the reader's code in this step, if any did.
-    pub server: Option<String>,
-    /// The values to show beside the lines that have run.
-    pub values: Vec<LineValues>,
-    /// What the reader's code and the book's answer each do in this step, if they differ. In the step that is to
-    /// blame, this is the difference that causes the failure, or `None` if that isn't known.
-    pub difference: Option<Difference>,
-}
 
 impl FailingRun {
     /// Locates the reader's mistake, and returns the verdict with the run for the debugger.

@@ -10,12 +10,11 @@ use std::slice;
 use kvs_process::store::Catalog;
 use kvs_sim::schedule::Hole;
 
-use super::exercise::{apply_patch, indented, solution_index};
+use super::draft::PLACEHOLDER;
+use super::excerpt::indented;
+use super::patch::{apply_patch, solution_index};
 use super::source::{SourceFile, hole_marker};
 use super::{Chapter, ExerciseError};
-
-/// The line that stands in for the hole's code. It can't clash with real code, because a reader can't type a NUL.
-pub(super) const PLACEHOLDER: &str = "//\0\n";
 
 /// The code around the hole that the reader is working on.
 pub(super) struct Scaffold {

@@ -6,34 +6,14 @@
 
 use kvs_interpreter::{Completion, Error, LatticeListing, Listing};
 use kvs_search::moves::Move;
-use kvs_search::search::Driver;
-use kvs_sim::schedule::Schedule;
 use serde::{Deserialize, Serialize};
 
-use super::lattice::{Help, LatticeModel, LatticeMove, LatticeVerdict, LatticeView};
-use super::{Bench, Chapter, DebuggedRun, Draft, LabTest, Picture, TaskError, Tester, TracedRun, live};
+use super::lattice::{Help, Judgment, LatticeModel, LatticeMove};
+use super::reply::TaskReply;
+use super::submission::Submission;
+use super::verdict::TestVerdict;
+use super::{Chapter, DebuggedRun, Draft, LabTest, TaskError, Tester, live};
 use crate::library::Library;
-use crate::scene::Scene;
-
-/// A reader's code, with the context that a worker needs to run it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Submission {
-    /// The schedule text of the scene for which the reader has written this code. `None` for a standalone file.
-    pub scene: Option<String>,
-    /// The other holes of the same file, with the reader's answers to them. Empty if there are none.
-    pub chapter: Chapter,
-    /// The full text in the editor.
-    pub draft: Draft,
-}
-
-impl Submission {
-    /// Parses and simulates the scene for which the reader has written this code.
-    pub(super) fn load_scene(&self, library: &Library) -> Result<Scene, TaskError> {
-        let text = self.scene.as_deref().ok_or(TaskError::NoScene)?;
-        let schedule = Schedule::parse(text, library.catalog())?;
-        Ok(Scene::new(&schedule, library)?)
-    }
-}
 
 /// A task that checks, runs or draws a reader's code. These tasks must run in a worker, never on the main thread.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,62 +75,6 @@ pub enum WorkerTask {
     Solve(Submission, Vec<LatticeMove>, Help),
 }
 
-/// The phases of a test, in the order in which they run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum TestPhase {
-    /// The moves with which the reader has won the scene's puzzle.
-    Attack,
-    /// The runs of the book's scenes, or the script of a lab's test.
-    Scenes,
-    /// Random runs.
-    Search,
-}
-
-/// The result of a test.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum TestVerdict {
-    /// The code can't run.
-    Error(Error),
-    /// The code panics or violates a property in this run.
-    Fails(Box<TracedRun>),
-    /// In the last step of this run, the code acts differently from the book's answer. It may still be correct.
-    Differs(Box<TracedRun>),
-    /// No run has failed, and the code has always acted like the book's answer. Holds the number of steps that were
-    /// compared.
-    MatchesReference(u32),
-    /// The code is a lattice, and these are the results of its scene's checks.
-    Judged(LatticeVerdict),
-}
-
-/// A worker's reply to a [`WorkerTask`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum TaskReply {
-    /// The text that was checked, and its first error.
-    Checked(String, Option<Error>),
-    /// The text before the word at the cursor, and the completions for that word.
-    Completed(String, Vec<Completion>),
-    /// A phase of the test has passed, with this many runs.
-    Passed(TestPhase, u32),
-    /// The checks that a lattice has passed, sent when one of its random runs fails. The failing run follows in
-    /// [`Tested`](Self::Tested).
-    Judged(LatticeVerdict),
-    /// A preliminary verdict, to show while the worker shrinks its run.
-    Preview(TestVerdict),
-    /// The final verdict of the task.
-    Tested(TestVerdict),
-    /// The initial state of a standalone file's search, and its maximum number of runs.
-    SearchStarted(Box<Driver>, u32),
-    /// The next frame of the interactive cluster.
-    Played(Box<live::LiveFrame>),
-    /// The picture of a run.
-    Drawn(Picture),
-    /// The source text of a lattice, and either the view of its replicas or the error in the text.
-    Viewed(String, Result<Box<LatticeView>, Error>),
-    /// The moves of a lattice's puzzle, now including the requested hint or solution. `None` if no short run wins the
-    /// puzzle.
-    Solved(Option<Vec<LatticeMove>>),
-}
-
 impl WorkerTask {
     /// Executes the task, and calls `reply` with its progress and its result.
     ///
@@ -183,7 +107,7 @@ impl WorkerTask {
                 TaskReply::Drawn(run.draw(&tester, library.catalog(), step, size)?)
             }
             Self::Judge(code) => match LatticeModel::load(&code, library) {
-                Ok(mut model) => TaskReply::Tested(model.judge(library, reply)),
+                Ok(model) => TaskReply::Tested(test_lattice(model, library, reply)),
                 Err(error) => TaskReply::Tested(TestVerdict::Error(code_error(error)?)),
             },
             Self::View {
@@ -222,7 +146,12 @@ fn first_error(store: Option<&str>, text: &str, library: &Library) -> Result<Opt
     if let Some(store) = store {
         return Ok(find_listing(store, library)?.check(text).err());
     }
-    match Tester::load(&Bench::from_file(text).submission(), library) {
+    let code = Submission {
+        scene: None,
+        chapter: Chapter::default(),
+        draft: Draft::whole(text),
+    };
+    match Tester::load(&code, library) {
         Ok(_) => Ok(None),
         Err(error) => code_error(error).map(Some),
     }
@@ -243,4 +172,16 @@ fn find_listing(store: &str, library: &Library) -> Result<&'static Listing, Task
         .find(store)
         .and_then(|store| kvs_interpreter::listing(&store.config()));
     listing.ok_or_else(|| TaskError::StoreNotEditable(store.into()))
+}
+
+/// Tests a lattice. If a random run fails, the result only holds that run, so `reply` says which checks have passed.
+fn test_lattice(mut model: LatticeModel, library: &Library, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
+    match model.judge() {
+        Ok(Judgment::Final(verdict)) => TestVerdict::Judged(verdict),
+        Ok(Judgment::FailsInStore { verdict, store, run }) => {
+            reply(TaskReply::Judged(verdict));
+            Tester::from_config(*store, library).explain(*run, reply)
+        }
+        Err(error) => TestVerdict::Error(error),
+    }
 }

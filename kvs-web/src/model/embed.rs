@@ -18,8 +18,8 @@ use kvs_sim::Recording;
 use kvs_sim::schedule::{LineError, ParseError, Schedule};
 
 use super::compare;
-use super::start::{DEFAULT_SEED, Start};
-use super::zoo::opening::{Opening, preset_start};
+use super::start::{DEFAULT_SEED, Start, preset_start};
+use super::zoo::opening::Opening;
 
 /// An error message quotes at most this many characters of an invalid value.
 const QUOTED_CHARS_MAX: usize = 40;
@@ -285,7 +285,7 @@ fn open_schedule(text: &str, attributes: &AttributeValues<'_>, library: &Library
     }
 
     if attributes.has("versus") {
-        return Ok(Opening::from_schedule(schedule)?.into_own_start());
+        return Ok(Start::with_own_opening(Opening::from_schedule(schedule)?));
     }
     let scene = Scene::new(&schedule, library)?;
     author::check_on_open(&schedule, &scene, text)?;
@@ -339,7 +339,7 @@ fn up_to_store_line(text: &str) -> String {
 }
 
 /// Parses the second store of a comparison, such as `raft replicas=5`. Options without a store change the `first` one.
-pub(super) fn second_store(text: &str, first: &ClusterConfig, catalog: &Catalog) -> Result<ClusterConfig, EmbedError> {
+fn second_store(text: &str, first: &ClusterConfig, catalog: &Catalog) -> Result<ClusterConfig, EmbedError> {
     let (name, options) = text.split_once(char::is_whitespace).unwrap_or((text, ""));
     if name.contains('=') {
         return with_options(first.clone(), text);

@@ -6,7 +6,8 @@
 //! - [`guide`] has the run that all panels share, with the reader's progress through its scene.
 //! - [`compare`] has the one or two runs that a page shows, and repeats in one what the reader does in the other.
 //!   [`difference`] says what each has paid.
-//! - [`front`] and [`zoo`] back the front page and the page for composing a store.
+//! - [`front`] and [`zoo`] back the front page and the page for composing a store. [`examples`] has runs that
+//!   violate a guarantee that a store lacks.
 //! - [`work`] has the jobs that run in web workers: checking guarantees and explaining anomalies.
 //! - Most other modules compute the contents of one panel, such as [`inspect`] or [`transcript`].
 //!
@@ -18,6 +19,7 @@ pub mod code;
 pub mod compare;
 pub mod difference;
 pub mod embed;
+pub mod examples;
 pub mod front;
 pub mod glossary;
 pub mod guide;
@@ -27,6 +29,7 @@ pub mod problem_report;
 pub mod route;
 pub mod scene_draft;
 mod serde_value;
+pub mod shown_code;
 pub mod snippet;
 pub mod start;
 pub mod transcript;

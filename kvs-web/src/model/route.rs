@@ -86,7 +86,7 @@ impl PageRoute {
             None if let Some(store) = library.catalog().find(fragment)
                 && let Some(opening) = Opening::new(&store, library.catalog()) =>
             {
-                Ok(opening.into_start())
+                Ok(Start::after(&opening))
             }
             _ => Ok(Start::from_link(fragment, library.catalog())?),
         }

@@ -8,7 +8,7 @@ use std::rc::Rc;
 use kvs_lesson::scene::Scene;
 use kvs_lesson::share::{self, Presentation, ShareError};
 use kvs_player::{Fingerprint, Speed};
-use kvs_process::store::{Catalog, Figure};
+use kvs_process::store::{Catalog, Figure, Store};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 
@@ -71,6 +71,25 @@ impl Start {
         }
     }
 
+    /// Returns the run of an opening, at the moment at which the reader takes over.
+    pub fn after(opening: &Opening) -> Self {
+        Self {
+            figure: opening.header.figure,
+            autoplay: true,
+            ..Self::new(opening.recording.clone(), opening.end)
+        }
+    }
+
+    /// Like [`after`](Self::after), for an opening that no store has, and that [`Opening::recognize`] can't find.
+    pub(super) fn with_own_opening(opening: Opening) -> Self {
+        let start = Self::after(&opening);
+        Self {
+            hidden: opening.header.hidden.clone(),
+            opening: Some(opening.into()),
+            ..start
+        }
+    }
+
     /// Puts a second run beside this one.
     pub(super) fn versus(self, second: Recording) -> Self {
         Self {
@@ -118,4 +137,13 @@ impl Start {
             ..start
         }
     }
+}
+
+/// Returns the run with which the zoo opens a store: its opening, or a new run if it has none.
+pub fn preset_start(store: &Store, catalog: &Catalog) -> Start {
+    let start = match Opening::new(store, catalog) {
+        Some(opening) => Start::after(&opening),
+        None => Start::new(Recording::new(store.config(), DEFAULT_SEED), Time::ZERO),
+    };
+    Start { is_zoo: true, ..start }
 }

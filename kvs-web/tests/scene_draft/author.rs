@@ -8,7 +8,7 @@ use kvs_process::random::{Choose, Stream};
 use kvs_process::time::Span;
 use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::scene_draft::SceneDraft;
-use kvs_web::model::zoo::opening::preset_start;
+use kvs_web::model::start::preset_start;
 
 use crate::page::published_library;
 

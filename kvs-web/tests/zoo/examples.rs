@@ -5,8 +5,8 @@ use kvs_lesson::work::{FoundRun, JobReport};
 use kvs_player::Command;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_sim::Input;
+use kvs_web::model::examples::written_example;
 use kvs_web::model::guide::GuideEvent;
-use kvs_web::model::zoo::examples::written_example;
 use kvs_web::model::zoo::guarantees::{lacking, search_against};
 
 use super::ORIGINAL_STORES;

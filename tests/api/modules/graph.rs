@@ -1,4 +1,4 @@
-//! Reads the source of a crate, and finds cycles between its top-level modules.
+//! Reads the source of a crate, and finds cycles between the modules of one parent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -10,6 +10,9 @@ use syn::{Expr, ExprLit, ItemMod, ItemUse, Lit, Meta, MetaNameValue, UseTree};
 
 /// A path such as `["kvs_core", "consensus", "raft"]`.
 type Names = Vec<String>;
+
+/// For a module and a sibling that it depends on, the names that it uses.
+type Edges = BTreeMap<(Names, Names), BTreeSet<String>>;
 
 /// The modules of a crate, with their imports and the paths that they use.
 #[derive(Default)]
@@ -73,28 +76,22 @@ impl Crate {
         }
     }
 
-    /// Returns the dependencies between top-level modules that are part of a cycle.
+    /// Returns the dependencies between sibling modules that are part of a cycle, each with the names that cause it.
     pub(super) fn cycles(&self) -> Vec<String> {
-        self.cycles_within(&[])
-    }
+        let mut edges = Edges::new();
+        for (user, path) in &self.paths {
+            if let Some(edge) = siblings_above(user, &self.resolve(user, path)) {
+                edges.entry(edge).or_default().extend(path.last().cloned());
+            }
+        }
 
-    /// Returns the same for the modules right below the one with this path.
-    pub(super) fn cycles_within(&self, parent: &[&str]) -> Vec<String> {
-        let child = |module: &[String]| {
-            let (ancestors, rest) = module.get(1..)?.split_at_checked(parent.len())?;
-            rest.first().filter(|_| ancestors == parent).cloned()
-        };
-        let edge = |(from, path): &(Names, Names)| Some((child(from)?, child(&self.resolve(from, path))?));
-        let edges = self
-            .paths
-            .iter()
-            .filter_map(edge)
-            .filter(|(from, to)| from != to)
-            .collect::<BTreeSet<_>>();
-        let in_cycle = edges.iter().filter(|(from, to)| reaches(&edges, to, from));
-        in_cycle
-            .map(|(from, to)| format!("{}: {from} -> {to}", self.here[0]))
-            .collect()
+        let mut cycles = Vec::new();
+        for ((from, to), names) in &edges {
+            if reaches(&edges, to, from) {
+                cycles.push(format!("{} -> {}: {names:?}", from.join("::"), to.join("::")));
+            }
+        }
+        cycles
     }
 }
 
@@ -161,14 +158,20 @@ fn joined(path: &[String], name: &impl ToString) -> Names {
     [path, &[name.to_string()]].concat()
 }
 
+/// Returns the two siblings that are or contain these modules, unless one of the modules contains the other.
+fn siblings_above(one: &[String], other: &[String]) -> Option<(Names, Names)> {
+    let depth = one.iter().zip(other).position(|(left, right)| left != right)?;
+    Some((one[..=depth].to_vec(), other[..=depth].to_vec()))
+}
+
 /// Whether the edges lead from one module to another.
-fn reaches(edges: &BTreeSet<(String, String)>, from: &str, to: &str) -> bool {
+fn reaches(edges: &Edges, from: &Names, to: &Names) -> bool {
     let mut seen = BTreeSet::new();
     let mut open = vec![from];
     while let Some(module) = open.pop() {
         if seen.insert(module) {
-            let outgoing = edges.iter().filter(|(user, _)| user == module);
-            open.extend(outgoing.map(|(_, used)| used.as_str()));
+            let outgoing = edges.keys().filter(|(user, _)| user == module);
+            open.extend(outgoing.map(|(_, used)| used));
         }
     }
     seen.contains(to)

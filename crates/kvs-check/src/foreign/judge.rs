@@ -6,15 +6,16 @@
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
 
-use super::by_key::{TextTranslator, translate_counter};
+use super::by_key::{self, TextTranslator, translate_counter};
 use super::error::{CheckOptionError, Error, excerpt};
+use super::event::Function;
 use super::history::{ForeignHistory, ForeignOperation, OperationEnd};
 use super::initial_values::InitialValues;
 use super::keys::{KeySource, check_key_fields};
 use super::model::ModelName;
+use super::store;
 use super::syntax::Syntax;
 use super::transactions::describe_request;
-use super::{by_key, store};
 use crate::linearizable::NotLinearizable;
 use crate::model::{Counter, TextModel};
 use crate::transactions::{IsolationLevel, MicroOp, Transaction};
@@ -102,7 +103,8 @@ impl ForeignHistory {
             .map_err(|error| KeySource::add_suggestion(error, validate))?;
         let has_one_key = keys == KeySource::Apart && self.operations().iter().all(|operation| operation.key.is_none());
         if has_one_key && options.keys.is_none() {
-            self.check_unread_keys()?;
+            let expects_keys = self.has(Function::Get) || self.has(Function::Put);
+            self.unread_fields.check_keys(expects_keys)?;
         }
         self.search_with_keys(model, options, keys, budget, watch)
     }

@@ -18,7 +18,8 @@ use super::event::{EventType, Function, RawEvent};
 use super::fields::{FieldError, OperationFields};
 use super::history::ForeignHistory;
 use super::requests;
-use super::syntax::{Scanner, Syntax};
+use super::scanner::Scanner;
+use super::syntax::Syntax;
 
 /// The loggers that write operations: `jepsen.util` before Jepsen 0.3.12, and `jepsen.print` since then.
 pub(super) const LOGGERS: [&str; 2] = ["jepsen.util", "jepsen.print"];

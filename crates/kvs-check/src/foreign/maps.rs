@@ -8,7 +8,8 @@ use super::error::{Error, LENGTH_MAX};
 use super::history::ForeignHistory;
 use super::model::ModelName;
 use super::operation_map::OperationMap;
-use super::syntax::{Bracket, DataToken, ScanError, Scanner, Syntax, TextEnd, count_newlines};
+use super::scanner::{Bracket, DataToken, Scanner, TextEnd, count_newlines};
+use super::syntax::{ScanError, Syntax};
 
 /// The beginning of the comment that names the model of a history.
 pub const MODEL_COMMENT: &str = "; kvs-zoo model: ";

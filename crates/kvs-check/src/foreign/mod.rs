@@ -109,7 +109,9 @@ mod number;
 mod operation_map;
 mod reader;
 mod requests;
+mod scanner;
 mod syntax;
+mod time_order;
 
 // The history, and the types that parsing and judging share.
 mod datum_table;

@@ -6,7 +6,8 @@ use super::error::excerpt;
 use super::event::RawEvent;
 use super::fields::{FieldError, OperationFields};
 use super::history::ForeignHistory;
-use super::syntax::{Bracket, DataToken, ScanError, Scanner, Syntax};
+use super::scanner::{Bracket, DataToken, Scanner};
+use super::syntax::{ScanError, Syntax};
 use super::{log, requests};
 
 /// A map that has been cut into its fields.

@@ -10,7 +10,8 @@ use super::error::{Error, LENGTH_MAX};
 use super::history::ForeignHistory;
 use super::log::LineParser;
 use super::maps::MapParser;
-use super::syntax::{Syntax, TextEnd, count_newlines, is_blank};
+use super::scanner::{TextEnd, count_newlines};
+use super::syntax::{Syntax, is_blank};
 
 /// The number of bytes that are added to the buffer at a time.
 const CHUNK_SIZE: usize = 1 << 16;

@@ -7,8 +7,6 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::error::{Error, excerpt};
-use super::event::Function;
-use super::history::ForeignHistory;
 
 /// The most names that are kept, apart from one that may be that of a key.
 const NAMES_MAX: usize = 10;
@@ -47,17 +45,13 @@ impl UnreadFields {
         let more = if self.has_more { " and more" } else { "" };
         (!self.names.is_empty()).then(|| list_fields(&self.names) + more)
     }
-}
 
-impl ForeignHistory {
     /// Fails if an unknown field probably holds the keys. Call it for a history in which no key was found, and whose
     /// operations would thus all be judged as if they used the same one.
-    pub(super) fn check_unread_keys(&self) -> Result<(), Error> {
-        let unread = &self.unread_fields;
-        let expects_keys = self.has(Function::Get) || self.has(Function::Put);
-        let suspects = match &unread.likely_key {
+    pub(super) fn check_keys(&self, expects_keys: bool) -> Result<(), Error> {
+        let suspects = match &self.likely_key {
             Some(name) => Some(list_fields(&[name])),
-            None if expects_keys => unread.describe(),
+            None if expects_keys => self.describe(),
             None => None,
         };
         let Some(suspects) = suspects else { return Ok(()) };

@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use once_cell::race::OnceBox;
 
 use super::compiled::CompiledProcess;
-use super::file::FileHooks;
+use super::hooks::FileHooks;
 use super::mapping::TypeMapping;
 use super::source::{Listing, ProcessLayouts, new_checker};
 use crate::assist;

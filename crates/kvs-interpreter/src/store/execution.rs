@@ -8,6 +8,9 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::slice;
 
+use kvs_process::process::NodeId;
+use serde::{Deserialize, Serialize};
+
 use super::code::{ServerEvent, StoreCode};
 use crate::builtin::HostCall;
 use crate::error::{Trap, TrapResult};
@@ -58,4 +61,15 @@ impl Host for ReplayHost<'_> {
         let call = self.0.next().ok_or_else(Trap::invalid)?;
         Ok(call.result.clone())
     }
+}
+
+/// Identifies a step within a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub struct StepId {
+    /// The server that takes the step.
+    pub node: NodeId,
+    /// The number of times that the server has crashed before the step.
+    pub incarnation: u32,
+    /// The number of the step since the server last started. Booting is step 0.
+    pub index: u32,
 }

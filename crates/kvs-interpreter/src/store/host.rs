@@ -16,7 +16,7 @@ use super::code::StoreCode;
 use super::effects::Aspect;
 use super::encoding::{RawBytes, newtype, node_value};
 use super::execution::RecordedCall;
-use super::file::intern;
+use super::hooks::intern;
 use super::limits::{self, ResourceUsage, SIZE_MAX, SMALL_SIZE_MAX, file_name};
 use super::options::InterpretedOptions;
 use super::payload::InterpretedPayload;

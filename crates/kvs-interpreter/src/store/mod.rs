@@ -18,7 +18,8 @@ mod difference;
 mod effects;
 mod encoding;
 mod execution;
-mod file;
+mod file_state;
+mod hooks;
 mod host;
 mod invariants;
 mod limits;
@@ -40,11 +41,12 @@ use kvs_process::store::{AnyProtocol, ClusterConfig, Store, StoreInfo};
 use self::code::Describer;
 pub use self::difference::Difference;
 pub use self::effects::Aspect;
+pub use self::execution::StepId;
 pub use self::invariants::{DIFFERENCE, ERROR, PANIC, has_differed};
 pub use self::process::last_step;
 pub use self::program::Program;
 use self::protocol::EditableProtocol;
-pub use self::record::{StepId, StepRecord};
+pub use self::record::StepRecord;
 pub use self::source::Listing;
 use self::source::standalone_library;
 use crate::assist;
@@ -68,7 +70,7 @@ pub fn load(path: &str, text: &str) -> Result<Store, Error> {
     };
 
     let info = StoreInfo::named(listing.path);
-    let mut defaults = file::compose(&program, hooks, info)?;
+    let mut defaults = protocol::compose(&program, hooks, info)?;
     defaults.custom.file = file_notes(standalone_library()?, text, &program.code.program)?;
     defaults.protocol = AnyProtocol::new(EditableProtocol {
         original: defaults.protocol,

@@ -12,7 +12,7 @@ use core::sync::atomic::{AtomicU32, AtomicU64, Ordering};
 
 use super::code::StoreCode;
 use super::effects::Aspect;
-use super::record::StepId;
+use super::execution::StepId;
 use super::source::Listing;
 use crate::error::Result;
 use crate::program::OwnLines;

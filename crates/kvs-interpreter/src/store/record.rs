@@ -7,30 +7,17 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ptr;
 
-use kvs_process::process::NodeId;
 use kvs_process::store::Names;
-use serde::{Deserialize, Serialize};
 
 use super::difference::{self, Difference};
 use super::effects::Aspect;
-use super::execution::Execution;
+use super::execution::{Execution, StepId};
 use super::sent::{describe_sent, sent_messages};
 use crate::error::Error;
 use crate::fuel::Fuel;
 use crate::trace::{ExprTrace, LineValues, ServerInfo, VisitId};
 use crate::value::Value;
 use crate::view::{Printer, View};
-
-/// Identifies a step within a run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-pub struct StepId {
-    /// The server that takes the step.
-    pub node: NodeId,
-    /// The number of times that the server has crashed before the step.
-    pub incarnation: u32,
-    /// The number of the step since the server last started. Booting is step 0.
-    pub index: u32,
-}
 
 /// A step that a server has taken.
 #[derive(Clone)]

@@ -10,7 +10,6 @@
 //! regardless of how many are in flight.
 
 mod connection;
-mod library;
 mod open_requests;
 mod options;
 mod server_transactions;
@@ -21,11 +20,11 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
+pub use self::connection::library::ClientLibrary;
+use self::connection::library::{AnyLibrary, Plain};
 pub use self::connection::{
     Connection, FAILED_OVER, GAVE_UP, PendingOperation, REDIRECTED, REROUTED, RETRIED, SECOND_ROUND,
 };
-pub use self::library::ClientLibrary;
-use self::library::{AnyLibrary, Plain};
 use self::open_requests::OpenRequests;
 pub use self::options::ClientOptions;
 pub(crate) use self::server_transactions::ServerTransactions;

@@ -10,12 +10,11 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use super::library::AnyLibrary;
+use super::connection::library::AnyLibrary;
 use super::{ClientEvent, ClientNode, ClientTimer, Connection};
 use crate::data::SortedMap;
-use crate::message;
 use crate::message::open_traffic::{Message, OpenTraffic};
-use crate::message::{Call, health_check};
+use crate::message::{self, Call, health_check};
 use crate::model::{ClientId, KVSOperation, Value};
 use crate::process::{Context, Effect, Event, NodeId};
 use crate::random::{Choose, Stream, StreamPurpose};

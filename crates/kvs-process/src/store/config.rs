@@ -7,8 +7,8 @@ use alloc::vec::Vec;
 
 use super::component::server::ServerOptions;
 use super::{
-    AnyProtocol, AnyValueType, CausalityTracking, ConflictResolution, CustomParts, DiskOptions, GivenNames,
-    LinkOptions, LoadOptions, Membership, Replication, Resharding, Shards, Store, StoreProtocol, Testability,
+    AnyProtocol, AnyValueType, CausalityTracking, ClusterConfig, ConflictResolution, CustomParts, DiskOptions,
+    GivenNames, LinkOptions, LoadOptions, Membership, Replication, Resharding, Shards, StoreProtocol, Testability,
     ValueType,
 };
 use crate::client::ClientOptions;
@@ -17,42 +17,6 @@ use crate::model::{KeyValue, OperationKind, OperationKinds, Workload};
 use crate::replication::ReadMode;
 use crate::routing::RoutingOptions;
 use crate::time::Span;
-
-/// Everything that is needed to start a cluster: its protocol, its size, and the options of its servers, clients, links
-/// and disks.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ClusterConfig {
-    /// The named store that this configuration was derived from, if any.
-    pub store: Option<Store>,
-    /// The protocol of the servers, with its options.
-    pub protocol: AnyProtocol,
-    /// The number of servers: all nodes that are not clients, whatever their role.
-    pub servers: u32,
-    /// The number of clients.
-    pub clients: u32,
-    /// How a client chooses among the servers that store a key.
-    pub routing: RoutingOptions,
-    /// How keys are divided among servers, or `None` if all servers store all keys.
-    pub sharding: Option<Shards>,
-    /// The type of the values, with its options.
-    pub values: AnyValueType,
-    /// The server options for retries and crashes.
-    pub server: ServerOptions,
-    /// The client options, for example for retries.
-    pub client: ClientOptions,
-    /// Per-client overrides of `client`, by client index. Clients beyond the end of the list use `client`.
-    pub client_overrides: Vec<ClientOptions>,
-    /// Custom display names for nodes. They don't affect what happens in a run.
-    pub names: GivenNames,
-    /// The latency, loss and duplication of links.
-    pub links: LinkOptions,
-    /// The latency and faults of disks.
-    pub disks: DiskOptions,
-    /// How long servers take to process messages.
-    pub load: LoadOptions,
-    /// The parts that a user has written in Rust. They can't be expressed in a URL or a schedule.
-    pub custom: CustomParts,
-}
 
 impl ClusterConfig {
     /// Creates a store of one server and two clients, with the default options.

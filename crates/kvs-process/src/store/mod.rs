@@ -47,27 +47,67 @@ mod topology;
 mod validate;
 mod values;
 
-pub use catalog::{Catalog, CatalogError, UnknownStore};
-pub use claims::{Claim, Guarantee};
-pub use config::ClusterConfig;
-pub use custom::{CaughtPanic, CustomParts, DrawRequest, FileNotes, Guard, SkippedTest, Specification};
-pub use difference::ClaimChange;
-pub use distinct_options::DistinctOptions;
-pub use encoded::EncodedConfig;
-pub use environment::{DiskOptions, LinkOptions, LoadOptions};
-pub use error::{OptionError, check};
-pub use fault::{Fault, Faults};
-pub use figure::Figure;
-pub use given_names::GivenNames;
-pub use named::{Store, StoreInfo};
-pub use names::Names;
-pub use node::{Node, WorkKind};
-pub use part::{MenuEntry, PartNames};
-pub use process::{NamedInvariant, ProcessOptions, ProcessProtocol, StateCheck, broken_invariant};
-pub use properties::{Commit, Membership, Replication, Resharding, Testability, Vocabulary};
-pub use protocol::{AnyProtocol, ProtocolChoice, StoreProtocol};
-pub use role::Role;
-pub use shards::Shards;
-pub use sites::Sites;
-pub use survives::Survives;
-pub use values::{AnyValueType, CausalityTracking, ConflictResolution, InitialState, Merging, ValueType};
+use alloc::vec::Vec;
+
+pub use self::catalog::{Catalog, CatalogError, UnknownStore};
+pub use self::claims::{Claim, Guarantee};
+use self::component::server::ServerOptions;
+pub use self::custom::{CaughtPanic, CustomParts, DrawRequest, FileNotes, Guard, SkippedTest, Specification};
+pub use self::difference::ClaimChange;
+pub use self::distinct_options::DistinctOptions;
+pub use self::encoded::EncodedConfig;
+pub use self::environment::{DiskOptions, LinkOptions, LoadOptions};
+pub use self::error::{OptionError, check};
+pub use self::fault::{Fault, Faults};
+pub use self::figure::Figure;
+pub use self::given_names::GivenNames;
+pub use self::named::{Store, StoreInfo};
+pub use self::names::Names;
+pub use self::node::{Node, WorkKind};
+pub use self::part::{MenuEntry, PartNames};
+pub use self::process::{NamedInvariant, ProcessOptions, ProcessProtocol, StateCheck, broken_invariant};
+pub use self::properties::{Commit, Membership, Replication, Resharding, Testability, Vocabulary};
+pub use self::protocol::{AnyProtocol, ProtocolChoice, StoreProtocol};
+pub use self::role::Role;
+pub use self::shards::Shards;
+pub use self::sites::Sites;
+pub use self::survives::Survives;
+pub use self::values::{AnyValueType, CausalityTracking, ConflictResolution, InitialState, Merging, ValueType};
+use crate::client::ClientOptions;
+use crate::routing::RoutingOptions;
+
+/// Everything that is needed to start a cluster: its protocol, its size, and the options of its servers, clients, links
+/// and disks.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ClusterConfig {
+    /// The named store that this configuration was derived from, if any.
+    pub store: Option<Store>,
+    /// The protocol of the servers, with its options.
+    pub protocol: AnyProtocol,
+    /// The number of servers: all nodes that are not clients, whatever their role.
+    pub servers: u32,
+    /// The number of clients.
+    pub clients: u32,
+    /// How a client chooses among the servers that store a key.
+    pub routing: RoutingOptions,
+    /// How keys are divided among servers, or `None` if all servers store all keys.
+    pub sharding: Option<Shards>,
+    /// The type of the values, with its options.
+    pub values: AnyValueType,
+    /// The server options for retries and crashes.
+    pub server: ServerOptions,
+    /// The client options, for example for retries.
+    pub client: ClientOptions,
+    /// Per-client overrides of `client`, by client index. Clients beyond the end of the list use `client`.
+    pub client_overrides: Vec<ClientOptions>,
+    /// Custom display names for nodes. They don't affect what happens in a run.
+    pub names: GivenNames,
+    /// The latency, loss and duplication of links.
+    pub links: LinkOptions,
+    /// The latency and faults of disks.
+    pub disks: DiskOptions,
+    /// How long servers take to process messages.
+    pub load: LoadOptions,
+    /// The parts that a user has written in Rust. They can't be expressed in a URL or a schedule.
+    pub custom: CustomParts,
+}

@@ -6,12 +6,11 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::shards::shard_letter;
-use super::{ClusterConfig, Names, Role};
+use super::{ClusterConfig, Role};
 use crate::process::NodeId;
 
 const PEOPLE: [&str; 8] = ["Alice", "Bob", "Carol", "Dave", "Erin", "Frank", "Grace", "Heidi"];
-const CITIES: [&str; 12] = [
+pub(super) const CITIES: [&str; 12] = [
     "Berlin", "Tokyo", "Lima", "Oslo", "Cairo", "Delhi", "Quito", "Perth", "Lagos", "Seoul", "Rome", "Miami",
 ];
 
@@ -79,31 +78,4 @@ fn name_pool(role: Role) -> &'static [&'static str] {
 
 fn count(role: Role, roles: &[Role]) -> usize {
     roles.iter().filter(|other| **other == role).count()
-}
-
-impl ClusterConfig {
-    /// Names each replica after its [site](super::Sites) and its shard: `TokyoB` is shard B's replica in Tokyo.
-    ///
-    /// Does nothing unless the store is sharded, has several sites, and there is a city for each site.
-    pub fn name_by_site(&mut self) {
-        let Some(shards) = &self.sharding else { return };
-        if !(2..=CITIES.len()).contains(&(shards.replicas as usize)) {
-            return;
-        }
-
-        let shard_count = shards.shards + shards.spares;
-        let names = Names::new(self);
-        for shard in 0..shard_count {
-            let replicas: Vec<NodeId> = self
-                .server_ids()
-                .filter(|&server| self.shard_index(server) == Some(shard))
-                .filter(|&server| matches!(self.role(server), Role::Server | Role::Replica))
-                .collect();
-            for (replica, site) in replicas.into_iter().zip(CITIES) {
-                let name = format!("{site}{}", shard_letter(shard));
-                // `give` fails if the user has already named this replica. Ignore that, so that the user's name stays.
-                let _already_named = self.names.give(names.standard(replica), &name);
-            }
-        }
-    }
 }

@@ -2,7 +2,9 @@
 
 use alloc::vec::Vec;
 
-use super::{ClusterConfig, Role};
+use super::plain_names::CITIES;
+use super::shards::shard_letter;
+use super::{ClusterConfig, Names, Role};
 use crate::data::SortedMap;
 use crate::process::NodeId;
 
@@ -51,5 +53,32 @@ impl Sites {
     /// The servers at each site.
     pub fn servers(&self) -> &[Vec<NodeId>] {
         &self.0
+    }
+}
+
+impl ClusterConfig {
+    /// Names each replica after its [site](super::Sites) and its shard: `TokyoB` is shard B's replica in Tokyo.
+    ///
+    /// Does nothing unless the store is sharded, has several sites, and there is a city for each site.
+    pub fn name_by_site(&mut self) {
+        let Some(shards) = &self.sharding else { return };
+        if !(2..=CITIES.len()).contains(&(shards.replicas as usize)) {
+            return;
+        }
+
+        let shard_count = shards.shards + shards.spares;
+        let names = Names::new(self);
+        for shard in 0..shard_count {
+            let replicas: Vec<NodeId> = self
+                .server_ids()
+                .filter(|&server| self.shard_index(server) == Some(shard))
+                .filter(|&server| matches!(self.role(server), Role::Server | Role::Replica))
+                .collect();
+            for (replica, site) in replicas.into_iter().zip(CITIES) {
+                let name = format!("{site}{}", shard_letter(shard));
+                // `give` fails if the user has already named this replica. Ignore that, so that the user's name stays.
+                let _already_named = self.names.give(names.standard(replica), &name);
+            }
+        }
     }
 }

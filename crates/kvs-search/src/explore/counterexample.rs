@@ -3,7 +3,6 @@
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
-use core::iter;
 
 use kvs_explain::anomaly::{Explanation, is_small};
 use kvs_explain::story::{Failure, Story};
@@ -12,10 +11,7 @@ use kvs_process::model::Outcome;
 use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 use kvs_sim::check::{Anomaly, AnomalyKind, Proof, Property, Violation, last_answer};
-use kvs_sim::schedule::{Line, Schedule, Statement};
 use kvs_sim::{History, Operation, Recording, Runner};
-
-use super::{RunCheck, replay_checked, search_after_fix};
 
 /// The maximum number of steps in a [short story](Counterexample::short_story).
 const SHORT_STEPS_MAX: usize = 100;
@@ -96,38 +92,6 @@ impl Counterexample {
         (self.at, self.violation.property)
     }
 
-    /// Returns the run as a schedule whose last lines expect the violation.
-    pub fn schedule(&self) -> Schedule {
-        let mut schedule = Schedule::from_recording(&self.recording);
-        let end = Statement::At {
-            time: self.at,
-            events: None,
-        };
-        for statement in iter::once(end).chain(self.expectations()) {
-            schedule.lines.push(Line { number: 0, statement });
-        }
-        schedule
-    }
-
-    /// Returns the statements with which a schedule of this run expects its violation.
-    pub(crate) fn expectations(&self) -> Vec<Statement> {
-        let mut expectations = Vec::new();
-        if let Some(guarantee) = self.violation.property.guarantee() {
-            expectations.push(Statement::ExpectVerdict {
-                guarantee,
-                holds: false,
-            });
-        }
-
-        // The run may also violate an invariant that the search didn't check. If so, add a line that expects that
-        // violation, too.
-        let mut check = RunCheck::for_invariants(&self.recording.config);
-        if let Some(found) = replay_checked(&mut check, &self.recording, self.at) {
-            expectations.push(Statement::ExpectViolation(found.violation.name().into()));
-        }
-        expectations
-    }
-
     /// Returns the broken guarantee as an anomaly that can be explained. Returns `None` if the violation is of another
     /// kind, or if it involves user-defined requests or states, whose meaning the simulator doesn't know.
     pub fn anomaly(&self) -> Option<Anomaly> {
@@ -153,12 +117,6 @@ impl Counterexample {
             guarantee,
             at: self.at,
         })
-    }
-
-    /// Explains what went wrong, and looks for a change that prevents it. Returns `None` if the violation is not an
-    /// [anomaly](Self::anomaly).
-    pub fn explanation(&self) -> Option<Explanation> {
-        Some(self.outline()?.with_fix(search_after_fix))
     }
 
     /// Like [`explanation`](Self::explanation), without the fix.

@@ -1,8 +1,10 @@
 //! The short search that a changed store must pass before a report calls the change a fix.
 
+use kvs_explain::anomaly::Explanation;
 use kvs_process::store::{ClusterConfig, Fault};
 use kvs_sim::Recording;
 
+use super::counterexample::Counterexample;
 use super::{CLIENTS_MIN, CheckScope, RandomRuns, Tally};
 
 const RUNS_MIN: u64 = 20;
@@ -37,4 +39,12 @@ pub fn search_after_fix(config: &ClusterConfig, original: &Recording) -> Option<
         }
     }
     tally.check(&runs).is_ok().then(|| tally.counted())
+}
+
+impl Counterexample {
+    /// Explains what went wrong, and looks for a change that prevents it. Returns `None` if the violation is not an
+    /// [anomaly](Self::anomaly).
+    pub fn explanation(&self) -> Option<Explanation> {
+        Some(self.outline()?.with_fix(search_after_fix))
+    }
 }

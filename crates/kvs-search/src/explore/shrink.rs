@@ -11,7 +11,7 @@ use kvs_sim::edit::without_traffic;
 use kvs_sim::{Recording, Runner};
 
 use super::{Counterexample, RunCheck, first_violation_of, replay_checked, stall};
-use crate::shrink::Shrinker;
+use crate::shrink::{ShrinkProgress, Shrinker};
 
 /// Once all replays together have taken this many steps (a few seconds of work), shrinking is limited to removing
 /// inputs.
@@ -24,18 +24,6 @@ const SEEDS_FOR_CALLS: u64 = 8;
 /// The extra simulated time that a run gets to reproduce its failure after its random traffic is replaced with explicit
 /// calls.
 const SLACK_FOR_CALLS: Span = Span::from_secs(1);
-
-/// The progress of shrinking.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ShrinkProgress {
-    /// The number of runs that were tried.
-    pub tried: u64,
-    /// The number of steps in all tried runs, weighted by the store's [cost per
-    /// step](kvs_process::store::Testability::step_cost).
-    pub steps: u64,
-    /// The number of inputs of the smallest run so far.
-    pub inputs: usize,
-}
 
 /// Returns a smaller run that fails in the same way.
 ///

@@ -11,22 +11,17 @@ use alloc::vec::Vec;
 use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::random::Probability;
 use kvs_process::status::EntryState;
-use kvs_process::store::{Claim, Fault, Faults, Guarantee};
+use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee, LinkOptions};
 use kvs_process::time::{Span, Time};
 use kvs_sim::{Input, Operation, Runner};
 use serde::{Deserialize, Serialize};
 
-use super::random::reliable_links;
 use super::run_check::GuaranteeStatus;
-use super::{CheckTarget, Coverage, RandomRuns, RunCheck};
+use super::{Coverage, RunCheck};
 
 /// The explanation for a run that is undecided because a check ran out of budget.
 const OUT_OF_BUDGET_HINT: &str = "so many writes got no reply that the check gave up; send fewer requests per \
                                   run, or have the store return an error when it knows that a request had no effect";
-
-/// A search fails if no read ever returns a value, and more than this many reads have missed an acknowledged write. The
-/// threshold is needed because in a short search, faults alone can leave every read empty.
-const EMPTY_READS_MAX: u64 = 30;
 
 /// The counts that show what the runs of a search have tested.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,17 +61,17 @@ pub struct Tally {
     /// The kinds of fault that have occurred.
     pub faults: Faults,
     /// Whether a server has answered a read.
-    answered_read: Occurrence,
+    pub(super) answered_read: Occurrence,
     /// Whether a server has answered a write.
-    answered_write: Occurrence,
+    pub(super) answered_write: Occurrence,
     /// The number of gets that found no value, although a put of their key had been acknowledged before.
-    empty_reads: u64,
+    pub(super) empty_reads: u64,
     /// Whether any get has returned a value.
-    has_read_value: bool,
+    pub(super) has_read_value: bool,
     /// Whether any run has ended with a leader. It stays `NotExpected` until a server reports a term.
-    leader: Occurrence,
+    pub(super) leader: Occurrence,
     /// Whether any run has committed a log entry. It stays `NotExpected` until a server has an entry in its log.
-    commit: Occurrence,
+    pub(super) commit: Occurrence,
 }
 
 /// Tracks whether an essential event, such as an answered read, has happened in any run of a search. If it never does,
@@ -84,7 +79,7 @@ pub struct Tally {
 ///
 /// A value only ever advances to a later variant, so a single run with the event is enough.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-enum Occurrence {
+pub(super) enum Occurrence {
     /// Nothing suggests that this store should have the event.
     #[default]
     NotExpected,
@@ -102,24 +97,6 @@ impl Occurrence {
     fn merge(&mut self, other: Self) {
         *self = other.max(*self);
     }
-}
-
-/// The reason why a search doesn't pass even though none of its runs has failed.
-#[derive(Debug, thiserror::Error)]
-pub(crate) enum VacuousSearch {
-    #[error("there was no run, so nothing was tested: ask for 1 or more")]
-    NoRuns,
-    #[error("no random run has failed, but the code was too slow to finish any of them")]
-    TooSlow,
-    #[error(
-        "there is no invariant to check: use `Servers::invariant`, or give the process a `status` with a term or a \
-         log. If its steps check themselves with `assert!`, use `check_assertions`"
-    )]
-    NoInvariants,
-    #[error("{reason}, so the invariants have tested nothing")]
-    InvariantsUntested { reason: &'static str },
-    #[error("{reason}, so nothing was tested")]
-    GuaranteesUntested { reason: &'static str },
 }
 
 impl Tally {
@@ -309,67 +286,6 @@ impl Tally {
         self.answered_write.merge(other.answered_write);
         self.faults = self.faults.iter().chain(other.faults.iter()).collect();
     }
-
-    /// Checks that the runs have tested something, so that they could have failed.
-    pub(crate) fn check(&self, settings: &RandomRuns) -> Result<(), VacuousSearch> {
-        if self.runs == 0 && self.cut_short > 0 {
-            Err(VacuousSearch::TooSlow)
-        } else if self.runs == 0 {
-            Err(VacuousSearch::NoRuns)
-        } else if !settings.guarantees().is_empty() {
-            self.check_guarantees_tested()
-        } else if settings.target == CheckTarget::Assertions {
-            Ok(())
-        } else {
-            self.check_invariants_tested(settings)
-        }
-    }
-
-    /// Whether any invariants were checked: the store's own, or the standard ones about terms and logs.
-    pub(crate) fn has_invariants(&self, settings: &RandomRuns) -> bool {
-        let has_term_or_log = self.leader != Occurrence::NotExpected || self.commit != Occurrence::NotExpected;
-        settings.checks_invariants && (has_term_or_log || settings.config.testability().has_invariants)
-    }
-
-    fn check_invariants_tested(&self, settings: &RandomRuns) -> Result<(), VacuousSearch> {
-        if !self.has_invariants(settings) {
-            return Err(VacuousSearch::NoInvariants);
-        }
-        if self.messages == 0 && settings.config.servers > 1 {
-            return Err(VacuousSearch::InvariantsUntested {
-                reason: "no server ever got a message",
-            });
-        }
-
-        let lacks_leader = self.leader == Occurrence::Missing && self.coverage.elections().is_none();
-        let lacks_progress = self.answered == 0 && self.with_progress == 0;
-        let reason = match self.commit {
-            Occurrence::Missing if lacks_leader => "no server ever led, and no entry was ever committed",
-            Occurrence::Missing => "no entry was ever committed",
-            Occurrence::NotExpected if lacks_leader && lacks_progress => "no server ever led",
-            Occurrence::NotExpected | Occurrence::Seen => return Ok(()),
-        };
-        Err(VacuousSearch::InvariantsUntested { reason })
-    }
-
-    fn check_guarantees_tested(&self) -> Result<(), VacuousSearch> {
-        let reason = if self.answered_read == Occurrence::Missing {
-            "no read was answered in any run"
-        } else if self.answered_write == Occurrence::Missing {
-            "no write was answered in any run"
-        } else if self.answered == 0 {
-            "no request was answered in any run"
-        } else if !self.has_read_value && self.empty_reads > EMPTY_READS_MAX {
-            "no read returned a value in any run"
-        } else if self.unclaimed == self.runs {
-            "a fault voided the guarantee in every run"
-        } else if self.counted() == 0 {
-            "the guarantee could not be decided in any run"
-        } else {
-            return Ok(());
-        };
-        Err(VacuousSearch::GuaranteesUntested { reason })
-    }
 }
 
 /// Returns the input with which a random run makes all links reliable after its faults.
@@ -414,4 +330,13 @@ fn has_reply(operation: &Operation) -> bool {
         .ended
         .as_ref()
         .is_some_and(|ended| matches!(ended.outcome, Outcome::Ok(_)))
+}
+
+/// Returns the usual links of a store, without loss and duplication.
+pub(crate) fn reliable_links(config: &ClusterConfig) -> LinkOptions {
+    LinkOptions {
+        loss: Probability::NEVER,
+        duplication: Probability::NEVER,
+        ..config.links
+    }
 }

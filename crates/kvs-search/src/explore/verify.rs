@@ -1,10 +1,12 @@
 //! Runs a schedule as a test, which fails on any violation that the schedule doesn't expect.
 
 use alloc::string::ToString;
+use alloc::vec::Vec;
+use core::iter;
 
 use kvs_process::store::Guarantee;
 use kvs_sim::check::play;
-use kvs_sim::schedule::{LineError, LineProblem, Schedule, ScheduleOutcome, Statement};
+use kvs_sim::schedule::{Line, LineError, LineProblem, Schedule, ScheduleOutcome, Statement};
 use kvs_sim::world::Observer;
 
 use super::{CheckTarget, Counterexample, RunCheck, replay_checked};
@@ -111,5 +113,39 @@ fn unexpected_violation(schedule: &Schedule, found: &Counterexample) -> LineErro
     LineError {
         line: schedule.lines.last().map_or(1, |line| line.number),
         problem,
+    }
+}
+
+impl Counterexample {
+    /// Returns the run as a schedule whose last lines expect the violation.
+    pub fn schedule(&self) -> Schedule {
+        let mut schedule = Schedule::from_recording(&self.recording);
+        let end = Statement::At {
+            time: self.at,
+            events: None,
+        };
+        for statement in iter::once(end).chain(self.expectations()) {
+            schedule.lines.push(Line { number: 0, statement });
+        }
+        schedule
+    }
+
+    /// Returns the statements with which a schedule of this run expects its violation.
+    pub(crate) fn expectations(&self) -> Vec<Statement> {
+        let mut expectations = Vec::new();
+        if let Some(guarantee) = self.violation.property.guarantee() {
+            expectations.push(Statement::ExpectVerdict {
+                guarantee,
+                holds: false,
+            });
+        }
+
+        // The run may also violate an invariant that the search didn't check. If so, add a line that expects that
+        // violation, too.
+        let mut check = RunCheck::for_invariants(&self.recording.config);
+        if let Some(found) = replay_checked(&mut check, &self.recording, self.at) {
+            expectations.push(Statement::ExpectViolation(found.violation.name().into()));
+        }
+        expectations
     }
 }

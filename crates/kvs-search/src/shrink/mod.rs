@@ -261,3 +261,15 @@ impl Shrinker {
         self.script = None;
     }
 }
+
+/// The progress of shrinking.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct ShrinkProgress {
+    /// The number of runs that were tried.
+    pub tried: u64,
+    /// The number of steps in all tried runs, weighted by the store's [cost per
+    /// step](kvs_process::store::Testability::step_cost).
+    pub steps: u64,
+    /// The number of inputs of the smallest run so far.
+    pub inputs: usize,
+}

@@ -3,9 +3,8 @@
 use alloc::string::{String, ToString as _};
 
 use kvs_process::disk::StorageFault;
+use kvs_process::model::Version;
 use serde::{Deserialize, Serialize};
-
-use super::Version;
 
 /// Why a change or a read failed.
 ///

@@ -21,7 +21,7 @@ use kvs_process::store::invariant::{
 };
 use kvs_process::store::{ClusterConfig, Node, Role};
 
-use super::leader::Leader;
+use super::proposer::leader::Leader;
 use super::{Acceptor, AllRoles, Ballot, Message, P1b, P2a, P2b, PaxosConfig, Proposer, Replica};
 use crate::server::{ReplicatedLog, initial_group};
 use crate::stores::shared_invariants::{LogProtocol, ReferenceMachine, after_power_loss, agreement};

@@ -32,7 +32,6 @@ mod acceptor;
 mod all_roles;
 mod captions;
 mod invariants;
-mod leader;
 mod message;
 mod options;
 mod proposer;
@@ -44,18 +43,18 @@ mod store;
 
 use alloc::sync::Arc;
 
-pub use acceptor::{Acceptor, LOST_VOTES, STALE_BALLOT};
-pub use all_roles::AllRoles;
 use kvs_process::process::NodeId;
 use kvs_process::status::Ballot;
-pub use leader::{QUEUED, STALE_VOTE};
-pub use message::{LogValue, Message, P1b, P2a, P2b, Timer};
-pub use options::{Adopts, PaxosConfig, PaxosNodes, PaxosRole, Roles, Rule};
-pub use proposer::{FILLED_GAP, LEADER_SILENT, LEADS, Proposer, STEPPED_DOWN};
-pub use proxy::Proxy;
-pub use replica::{BEHIND, CAUGHT_UP, CHECKPOINT, FORWARDED_TO_PROXY, LOST_SNAPSHOT, Replica};
-pub use slot_order::SlotOrderEnforcer;
 
+pub use self::acceptor::{Acceptor, LOST_VOTES, STALE_BALLOT};
+pub use self::all_roles::AllRoles;
+pub use self::message::{LogValue, Message, P1b, P2a, P2b, Timer};
+pub use self::options::{Adopts, PaxosConfig, PaxosNodes, PaxosRole, Roles, Rule};
+pub use self::proposer::leader::{QUEUED, STALE_VOTE};
+pub use self::proposer::{FILLED_GAP, LEADER_SILENT, LEADS, Proposer, STEPPED_DOWN};
+pub use self::proxy::Proxy;
+pub use self::replica::{BEHIND, CAUGHT_UP, CHECKPOINT, FORWARDED_TO_PROXY, LOST_SNAPSHOT, Replica};
+pub use self::slot_order::SlotOrderEnforcer;
 pub use self::store::store;
 
 /// The options and the nodes of one Paxos group. Each role gets them when it boots.

@@ -6,6 +6,7 @@
 
 mod disk;
 mod failure_detector;
+pub(super) mod leader;
 mod show;
 
 use alloc::boxed::Box;
@@ -22,7 +23,7 @@ use kvs_process::status::{ServerStatus, Wait};
 use serde::Serialize;
 
 use self::failure_detector::FailureDetector;
-use super::leader::Leader;
+use self::leader::Leader;
 use super::{Adopts, Ballot, Message, P1b, PaxosConfig, PaxosGroup, PaxosNodes, Rule, Timer};
 
 /// A proposer becomes leader.

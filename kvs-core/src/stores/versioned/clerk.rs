@@ -31,8 +31,9 @@ use kvs_process::model::{
 use kvs_process::process::{Context, Mark, NodeId, StoreContext};
 use serde::Serialize;
 
+pub use super::options::TAKEN_FOR_SUCCESS;
 pub use super::options::{ClerkOptions, Recovery};
-use crate::stores::versioned::{ClerkMessage, PacketLossWrapper};
+use super::{ClerkMessage, PacketLossWrapper};
 
 /// The client has dropped its own request.
 pub const REQUEST_DROPPED: Mark = Mark("drops the request before sending it");
@@ -49,9 +50,6 @@ pub const NO_KEY_ON_ONLY_ATTEMPT: Mark = Mark("knows that the put failed, becaus
 /// A put was refused because the key hasn't reached the expected version yet. A delayed copy of the put may still
 /// succeed.
 pub const MAY_STILL_ARRIVE: Mark = Mark("can't tell the outcome, because another copy may still succeed");
-/// The clerk has reported a refused retry as a success. This is unsafe, because the conflict may come from another
-/// client's write.
-pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success of its write");
 
 /// The client library of the versioned store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

@@ -14,7 +14,6 @@
 //! Recovery is in `disk.rs`, display in `show.rs`, and the simulator's checks in `invariants.rs`.
 
 pub mod clerk;
-mod disk;
 mod invariants;
 mod message;
 mod options;
@@ -24,10 +23,10 @@ mod show;
 mod storage;
 mod store;
 
-pub use self::disk::NEW_GENERATION;
 pub use self::message::ClerkMessage;
 pub use self::options::{Rule, VersionedOptions};
 pub use self::packet_loss::PacketLossWrapper;
+pub use self::server::disk::NEW_GENERATION;
 pub use self::server::{COPY_DROPPED, REPLY_DROPPED, VERSION_CONFLICT, VersionedServer};
 pub use self::storage::KeyValueServer;
 pub use self::store::{ConditionalPuts, store};

@@ -1,10 +1,14 @@
 //! The options of the versioned server and of its clerks.
 
 use kvs_process::options::{CLIENTS, CLUSTER, RuleSet, SAFETY, choices, options, rules};
+use kvs_process::process::Mark;
 use kvs_process::random::Probability;
 
-use super::clerk::TAKEN_FOR_SUCCESS;
 use crate::storage::engine::EngineOptions;
+
+/// The clerk has reported a refused retry as a success. This is unsafe, because the conflict may come from another
+/// client's write.
+pub const TAKEN_FOR_SUCCESS: Mark = Mark("took a refused retry for the success of its write");
 
 options! {
     /// The options of a server of versioned values.

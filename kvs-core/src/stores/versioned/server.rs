@@ -3,6 +3,8 @@
 //! It ignores duplicates that the network has made, but executes every retry that a clerk (the client library) sends.
 //! That is safe because a put names the version that it replaces, and so can succeed only once.
 
+pub(super) mod disk;
+
 use alloc::sync::Arc;
 
 use kvs_process::data::{CustomPart, SortedMap};
@@ -12,11 +14,10 @@ use kvs_process::process::{Context, Inspect, Mark, NodeId, Process, StoreContext
 use kvs_process::status::{ServerStatus, ServerValues, StorageRef};
 use serde::Serialize;
 
-use super::disk;
+use super::storage::KeyValueServer;
+use super::{ClerkMessage, PacketLossWrapper, Rule, VersionedOptions};
 use crate::server::ONE_COPY;
 use crate::storage::engine::CustomEngine;
-use crate::stores::versioned::storage::KeyValueServer;
-use crate::stores::versioned::{ClerkMessage, PacketLossWrapper, Rule, VersionedOptions};
 
 /// The server has executed a request and dropped its own response.
 pub const REPLY_DROPPED: Mark = Mark("handles the request, but drops its reply");

@@ -11,8 +11,6 @@ use kvs_sim::schedule::LatticeCheck;
 
 use super::{LatticeFailure, LatticeModel, LatticeVerdict};
 use crate::lattice_store::{CHECK_METHOD, LatticeType, RETRACTION};
-use crate::library::Library;
-use crate::workbench::{TaskReply, TestVerdict, Tester};
 
 /// The budget for the random runs, in [operations of the interpreter](kvs_interpreter::Lattice::work). It lasts about a
 /// second.
@@ -20,6 +18,18 @@ const RANDOM_WORK: u64 = 3_000_000;
 /// The maximum number of random runs, not counting the long run at the end. Simulating them takes about a second, even
 /// if the reader's code is fast.
 const RANDOM_RUNS_MAX: u64 = 40;
+
+/// The result of a lattice's complete test.
+pub(crate) enum Judgment {
+    /// The verdict says everything.
+    Final(LatticeVerdict),
+    /// A random run of the gossip store fails. The verdict only says which checks have passed.
+    FailsInStore {
+        verdict: LatticeVerdict,
+        store: Box<ClusterConfig>,
+        run: Box<Counterexample>,
+    },
+}
 
 impl LatticeModel {
     /// Returns a gossip store that holds this lattice, with one server and one client for each replica of the scene.
@@ -34,42 +44,41 @@ impl LatticeModel {
         Ok(config)
     }
 
-    /// Tests the lattice, first on all short runs and then on random ones. If a random run fails, the verdict only
-    /// holds that run, so `reply` is called to say which checks have passed.
-    pub(crate) fn judge(&mut self, library: &Library, reply: &mut dyn FnMut(TaskReply)) -> TestVerdict {
+    /// Tests the lattice, first on all short runs and then on random ones.
+    pub(crate) fn judge(&mut self) -> Result<Judgment, kvs_interpreter::Error> {
         let mut verdict = self.judge_short_runs();
         // Skip the random runs if a short run has failed. Also skip them if `merge` breaks a law that the scene doesn't
         // require, because the replicas might then gossip forever.
         if verdict.counterexample.is_some() || verdict.breaks_other_law {
-            return TestVerdict::Judged(verdict);
+            return Ok(Judgment::Final(verdict));
         }
 
-        let config = match self.gossip_config() {
-            Ok(config) => config,
-            Err(error) => return TestVerdict::Error(error),
-        };
+        let config = self.gossip_config()?;
         let mut tally = Tally::default();
         let failure = self.search_random_runs(&config, &mut tally);
         verdict.random_runs = tally.runs;
         verdict.is_cut_short |= tally.cut_short > 0;
         let Some(counterexample) = failure else {
-            return TestVerdict::Judged(self.check_nontrivial(verdict, &config));
+            return Ok(Judgment::Final(self.check_nontrivial(verdict, &config)));
         };
 
         match self.failed_check(&counterexample) {
             Some(index) => verdict.passed = index,
             // The scene doesn't require this law, so the code still passes.
             None if breaks_law(&counterexample) => {
-                return TestVerdict::Judged(LatticeVerdict {
+                return Ok(Judgment::Final(LatticeVerdict {
                     breaks_other_law: true,
                     ..verdict
-                });
+                }));
             }
             // Any other failure, such as a panic, fails all checks.
             None => verdict.passed = 0,
         }
-        reply(TaskReply::Judged(verdict));
-        Tester::from_config(config, library).explain(counterexample, reply)
+        Ok(Judgment::FailsInStore {
+            verdict,
+            store: Box::new(config),
+            run: Box::new(counterexample),
+        })
     }
 
     /// Returns the first random run that fails, and counts the runs before it in `tally`.

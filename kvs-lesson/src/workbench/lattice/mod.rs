@@ -26,6 +26,7 @@ use serde::{Deserialize, Serialize};
 pub use self::cluster::LatticeMove;
 pub use self::counterexample::LatticeFailure;
 pub use self::exhaustive::LatticeVerdict;
+pub(super) use self::gossip::Judgment;
 pub(super) use self::model::LatticeModel;
 pub use self::view::{LatticeView, ReplicaButton, ReplicaView};
 

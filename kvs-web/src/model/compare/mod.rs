@@ -13,6 +13,7 @@ mod clock;
 mod link;
 mod mirror;
 pub mod openings;
+mod second_run;
 
 use kvs_lesson::share::{self, Oversize};
 use kvs_player::{Changes, Command, CommandError};
@@ -22,7 +23,8 @@ use kvs_sim::words::counted;
 use kvs_sim::{Input, Recording};
 
 use self::caption::UnequalFault;
-pub(crate) use self::link::{is_comparison, parse_link, second_run};
+pub(crate) use self::link::{is_comparison, parse_link};
+pub(crate) use self::second_run::second_run;
 use super::anomaly::RunWithFix;
 use super::difference::titles;
 use super::guide::{GuideEvent, GuidedPlayer, Suggestion};
@@ -277,7 +279,7 @@ impl Runs {
                 let Some(store) = self.first.catalog().find(name) else {
                     return Ok(Changes::default());
                 };
-                let store = link::adapted(store.config(), self.side(side.other()).player.config())?;
+                let store = second_run::adapted(store.config(), self.side(side.other()).player.config())?;
                 self.apply(side, Command::Reconfigure(Box::new(store)))
             }
             event => self.side_mut(side).handle_event(event),

@@ -8,7 +8,6 @@ use kvs_sim::Recording;
 use kvs_sim::schedule::Schedule;
 
 use super::second_run;
-use crate::model::embed::second_store;
 use crate::model::start::Start;
 use crate::model::zoo::opening::Opening;
 
@@ -167,10 +166,9 @@ impl ComparisonOpening {
     fn start(&self, catalog: &Catalog) -> Option<Start> {
         let [first, second] = self.stores;
         let text = format!("zoo {first}{SETUP}{}", self.schedule);
-        let start = Opening::from_schedule(Schedule::parse(&text, catalog).ok()?)
-            .ok()?
-            .into_own_start();
-        let store = second_store(second, &start.recording.config, catalog).ok()?;
+        let opening = Opening::from_schedule(Schedule::parse(&text, catalog).ok()?).ok()?;
+        let start = Start::with_own_opening(opening);
+        let store = Schedule::parse(&format!("zoo {second}"), catalog).ok()?.config;
         let second = second_run(&start.recording, store).ok()?;
         Some(start.versus(second))
     }

@@ -13,10 +13,10 @@ use kvs_process::store::Catalog;
 use kvs_process::time::{Span, Time};
 
 use super::mode::{AnomalyState, Mode, Pace};
-use super::{Display, GuidedPlayer, OPENING_WORK};
+use super::{Display, GuidedPlayer};
 use crate::model::code;
 use crate::model::start::Start;
-use crate::model::zoo::opening::Opening;
+use crate::model::zoo::opening::{OPENING_WORK, Opening};
 
 /// How long a new run is simulated before and after its first write: long enough for an election, and for gossip.
 const WARM_UP: Span = Span::from_secs(3);

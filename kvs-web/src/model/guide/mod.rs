@@ -13,6 +13,7 @@ mod anomalies;
 mod load;
 mod mode;
 mod suggestion;
+mod swap;
 mod view;
 mod zoo;
 
@@ -28,11 +29,9 @@ use kvs_sim::Recording;
 use self::mode::{AnomalyState, Mode, Pace, ZooMode};
 pub use self::suggestion::Suggestion;
 use super::code::ExecutedLine;
+use super::start::preset_start;
 use super::work::WorkerReport;
-use super::zoo::opening::{ExperimentButton, Opening, preset_start};
-
-/// The work that a page does at once when it opens a run. Most runs need less, so their first picture is the right one.
-pub const OPENING_WORK: u64 = 10_000;
+use super::zoo::opening::{ExperimentButton, Opening};
 
 /// A user's action or a worker's report that the [`GuidedPlayer`] handles itself, unlike a [`Command`] for the player.
 pub enum GuideEvent {

@@ -6,7 +6,7 @@ use kvs_lesson::playthrough::Playthrough;
 use kvs_player::{Command, Player};
 use kvs_sim::{Input, Recording};
 
-use super::zoo::Swap;
+use super::swap::Swap;
 use crate::model::anomaly::AnomalyExplanation;
 use crate::model::zoo::guarantees::Example;
 

@@ -3,72 +3,21 @@
 //! There, the reader can switch to another store, play an *experiment* (a few statements that the store's [`Opening`]
 //! offers as a button), or watch an [`Example`] (a separate run that violates a guarantee).
 
-use std::collections::BTreeSet;
 use std::rc::Rc;
 
 use kvs_draw::keyspace::spare_servers;
 use kvs_lesson::work::FoundRun;
 use kvs_player::{Changes, Command, CommandError, Player, statements};
-use kvs_process::message::Caption;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Figure};
-use kvs_sim::{Input, Operation, Recording};
 
+use super::GuidedPlayer;
 use super::mode::{Mode, Pace, ZooMode};
-use super::{GuidedPlayer, OPENING_WORK};
+use super::swap::{Swap, count_moves, describe_new_refusal};
 use crate::model::difference::{Price, titles};
 use crate::model::zoo::guarantees::Example;
-use crate::model::zoo::opening::Opening;
+use crate::model::zoo::opening::{OPENING_WORK, Opening};
 use crate::model::zoo::translate::translate_run;
-
-/// The facts about a store that outlast a swap of one of its parts or options.
-pub(super) struct Swap {
-    /// The run right after the swap.
-    recording: Recording,
-    /// The names of the new store and of the old one.
-    titles: [String; 2],
-    /// The price of the reader's last action in the old store.
-    old_price: Price,
-    /// A sentence about a request that only the new store refuses.
-    refusal: Option<String>,
-}
-
-impl Swap {
-    /// Contrasts the new store with the old one. Returns `None` once the reader has gone on, or back.
-    pub(super) fn caption(&self, player: &Player) -> Option<Caption> {
-        if *player.recording() != self.recording || player.inputs_done() < self.recording.inputs().len() {
-            return None;
-        }
-        let lesson = player.lesson()?;
-        let headline = Price::contrast([&Price::of(&lesson)?, &self.old_price], &self.titles);
-        let narration = player.narration()?;
-        let reason = match &self.refusal {
-            Some(refusal) => format!("{narration} {refusal}"),
-            None => narration.to_string(),
-        };
-        Some(Caption::new(headline).because(reason))
-    }
-}
-
-/// Says which request the `new` store refuses, although the `old` one took it.
-fn describe_new_refusal(new: &Player, old: &Player) -> Option<String> {
-    let is_refused = |request: &&Operation| request.ended.as_ref().is_some_and(|ended| ended.outcome.is_refused());
-    let was_taken = |request: &&Operation| {
-        let mut earlier = old.history().latest(old.now());
-        // The operations themselves may differ: a versioned store makes each put a conditional one.
-        earlier.any(|other| other.client() == request.client() && other.called == request.called && other.is_answered())
-    };
-    let request = new.history().latest(new.now()).filter(is_refused).find(was_taken)?;
-    let client = new.names().name(request.client());
-    Some(format!("{client}'s `{}` is now refused.", request.op()))
-}
-
-/// Counts the instants at which the reader has delivered, dropped or duplicated messages.
-fn count_moves(recording: &Recording) -> usize {
-    let inputs = recording.inputs().iter();
-    let moves = inputs.filter(|(_, input)| matches!(input, Input::Message { .. }));
-    moves.map(|(at, _)| at.time).collect::<BTreeSet<_>>().len()
-}
 
 /// Takes a player to the end of its last action, as far as that is possible without making the page wait.
 fn skip_to_lesson(player: &mut Player) -> Result<Changes, CommandError> {

@@ -2,10 +2,9 @@
 //!
 //! - [`parts`] has the menu for each part, and `program` writes the chosen store as Rust.
 //! - [`opening`] has the run with which a store opens, and [`translate`] carries a run over to another store.
-//! - [`guarantees`] lists what a store gives and lacks, and [`examples`] has runs that violate a missing guarantee.
+//! - [`guarantees`] lists what a store gives and lacks.
 //! - `resharding` says what a new shard map changes.
 
-pub mod examples;
 pub mod guarantees;
 pub mod opening;
 pub mod parts;

@@ -17,7 +17,9 @@ use kvs_sim::schedule::{Line, LineError, RunLimits, SceneHeader, Schedule, State
 use kvs_sim::{Input, Recording};
 
 use super::translate::translate_request;
-use crate::model::start::{DEFAULT_SEED, Start};
+
+/// The work that a page does at once when it opens a run. Most runs need less, so their first picture is the right one.
+pub const OPENING_WORK: u64 = 10_000;
 
 /// A phone has no room for the buttons of more clients than this.
 const CLIENTS_WITH_BUTTONS_MAX: u32 = 4;
@@ -25,20 +27,13 @@ const CLIENTS_WITH_BUTTONS_MAX: u32 = 4;
 /// the schedule defines as a put of `milk` writes `tea` on its second press.
 const GROCERIES: [[&str; 4]; 2] = [["milk", "tea", "jam", "oats"], ["eggs", "rice", "figs", "nuts"]];
 
-/// Returns the run with which the zoo opens a store: its opening, or a new run if it has none.
-pub fn preset_start(store: &Store, catalog: &Catalog) -> Start {
-    let start = match Opening::new(store, catalog) {
-        Some(opening) => opening.into_start(),
-        None => Start::new(Recording::new(store.config(), DEFAULT_SEED), Time::ZERO),
-    };
-    Start { is_zoo: true, ..start }
-}
-
 /// A store's opening, played up to the point where the reader takes over.
 #[derive(Debug, PartialEq)]
 pub struct Opening {
-    start: Start,
-    header: SceneHeader,
+    pub(crate) recording: Recording,
+    /// The moment at which the reader takes over.
+    pub(crate) end: Time,
+    pub(crate) header: SceneHeader,
     caption: Caption,
     task: Option<Task>,
     /// The inputs that come after the task in the schedule.
@@ -107,17 +102,13 @@ impl Opening {
         if let Some(failure) = outcome.failure {
             return Err(failure);
         }
-        let start = Start {
-            figure: schedule.header.figure,
-            autoplay: true,
-            ..Start::new(outcome.recording, outcome.end)
-        };
         let caption = match captions.split_first() {
             Some((headline, reason)) => Caption::new(headline).because(reason.join(" ")),
             None => Caption::default(),
         };
         Ok(Self {
-            start,
+            recording: outcome.recording,
+            end: outcome.end,
             header: schedule.header,
             caption,
             task,
@@ -142,30 +133,12 @@ impl Opening {
 
     /// Whether `run` writes the key of this opening's first write, translated for the run's store.
     fn shares_key_with(&self, run: &Recording) -> bool {
-        let original = &self.start.recording;
+        let original = &self.recording;
         let Some((client, op)) = writes(original).next() else {
             return false;
         };
         let first_write = translate_request(op, client, &original.config, &run.config);
         writes(run).any(|(_, op)| *op == first_write || (op.key().is_some() && op.key() == first_write.key()))
-    }
-
-    /// Returns the run at the moment at which the reader takes over.
-    pub fn into_start(self) -> Start {
-        self.start
-    }
-
-    /// Like [`into_start`](Self::into_start), for an opening that no store has, and that [`recognize`](Self::recognize)
-    /// therefore can't find.
-    pub(crate) fn into_own_start(self) -> Start {
-        let start = Start {
-            hidden: self.header.hidden.clone(),
-            ..self.start.clone()
-        };
-        Start {
-            opening: Some(self.into()),
-            ..start
-        }
     }
 
     /// Returns the caption, or `None` if there is none, or once the reader has changed the run.
@@ -177,7 +150,7 @@ impl Opening {
     /// could be false.
     pub fn task_state(&self, player: &Player) -> Option<TaskState<'_>> {
         let task = self.task.as_ref()?;
-        let original = &self.start.recording;
+        let original = &self.recording;
         if *player.config() != original.config {
             return None;
         }
@@ -205,7 +178,7 @@ impl Opening {
     /// Returns how many of a run's first inputs come from this opening. After a restart, none do.
     pub(crate) fn inputs_in(&self, run: &Recording) -> usize {
         // A change of the store renumbers the nodes in the inputs, so only compare their times.
-        let pairs = self.start.recording.inputs().iter().zip(run.inputs());
+        let pairs = self.recording.inputs().iter().zip(run.inputs());
         pairs
             .take_while(|((prepared, _), (actual, _))| prepared.time == actual.time)
             .count()
@@ -213,13 +186,13 @@ impl Opening {
 
     /// Whether a run is this opening, without a change.
     pub fn is_unchanged(&self, run: &Recording) -> bool {
-        *run == self.start.recording
+        *run == self.recording
     }
 
     /// Returns the opening's experiment buttons. Returns none if `run` uses a different store than the opening, because
     /// the experiments rely on that store's features.
     pub fn experiments(&self, run: &Recording) -> Vec<ExperimentButton> {
-        let original = &self.start.recording.config;
+        let original = &self.recording.config;
         if original.name() != run.config.name() {
             return Vec::new();
         }
@@ -283,7 +256,7 @@ impl Opening {
     }
 
     fn request_buttons(&self, player: &Player) -> Vec<RequestButton> {
-        let original = &self.start.recording.config;
+        let original = &self.recording.config;
         let config = player.config();
         let mut buttons = Vec::new();
         for button in &self.header.buttons {

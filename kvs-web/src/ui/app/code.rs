@@ -7,9 +7,9 @@ use kvs_lesson::words::source_location;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
-use super::parts::Parts;
-use super::{Drawer, Msg};
+use super::{Drawer, Msg, Parts};
 use crate::model::code::{self, ExecutedLine};
+use crate::model::shown_code;
 use crate::ui::fetch::CODE;
 use crate::ui::panels::time_controls::clock;
 use crate::ui::panels::with_element::WithElement;
@@ -27,10 +27,10 @@ fn frame(parts: &Parts<'_>) -> Html {
         Selection::Message(id) => parts.player.read(|player| code::sending_line(player, id)),
         _ => None,
     };
-    let executed = selected.or_else(|| parts.player.guided(code::latest));
+    let executed = selected.or_else(|| parts.player.guided(shown_code::latest));
     let place = executed.as_ref().and_then(|executed| source_location(executed.line));
     let caption = executed.as_ref().map(describe);
-    let rules = parts.player.guided(code::rules_off);
+    let rules = parts.player.guided(shown_code::rules_off);
     let is_playing = parts.player.guided(|run| run.player.is_playing());
     let authors_file = parts.authors_file();
     let file = authors_file.map(|file| file.path.as_str());

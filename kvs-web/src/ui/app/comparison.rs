@@ -7,14 +7,12 @@ use kvs_player::{Command, Player};
 use yew::prelude::*;
 
 use super::layouts::skip_link;
-use super::parts::Parts;
 use super::stage::Stages;
-use super::{Drawer, Msg, code, drawers, tools};
+use super::{Drawer, Msg, Parts, code, drawers, tools};
 use crate::model::compare::openings::{OPENINGS, PAGE_NAME};
-use crate::model::compare::{ComparisonEvent, Runs, Side};
+use crate::model::compare::{Runs, Side};
 use crate::ui::nav::nav;
 use crate::ui::panels::menu::menu;
-use crate::ui::panels::store_tabs::store_menu;
 
 /// Renders a comparison that has the page to itself.
 pub(super) fn page(parts: &Parts<'_>, stages: &Stages) -> Html {
@@ -81,19 +79,6 @@ fn store(parts: &Parts<'_>, side: Side, stages: &Stages, title: &str) -> Html {
             </header>
             { parts.stage.view(parts) }
         </section>
-    }
-}
-
-/// Renders the controls that replace or close the side whose options are open.
-pub(super) fn side_controls(parts: &Parts<'_>) -> Html {
-    let side = parts.player.side;
-    let title = &parts.player.runs(Runs::titles)[side as usize];
-    let onclick = parts.callback(move |_| Msg::Compare(ComparisonEvent::Close(side)));
-    html! {
-        <div class="counts">
-            { parts.player.read(|player| store_menu(player.config(), &parts.on_open_store())) }
-            <button data-testid="close-side" {onclick}>{ "Close " }{ title }</button>
-        </div>
     }
 }
 

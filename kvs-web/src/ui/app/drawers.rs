@@ -1,133 +1,15 @@
-//! Drawers are the optional panels beside the stage. Several can be open at once, with the newest on top.
+//! Renders the [drawers](super::drawer), and the buttons that open them.
 
-use web_sys::Element;
 use yew::prelude::*;
 
+use super::drawer::Drawer;
 use super::panel_cache::PanelGroup;
-use super::parts::Parts;
-use super::{Msg, code, comparison};
-use crate::model::compare::ComparisonEvent;
-use crate::model::start::Start;
+use super::{Msg, Parts, code};
+use crate::model::compare::{ComparisonEvent, Runs};
 use crate::ui::panels::examples::Examples;
-use crate::ui::panels::store_tabs::versus_list;
+use crate::ui::panels::store_tabs::{store_menu, versus_list};
 use crate::ui::panels::store_type::TypeBar;
 use crate::ui::panels::{embed, guarantees, help, inspector, log, operations, options, search, share};
-
-/// A panel that the user opens.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Drawer {
-    /// The type of the store, and all options.
-    Options,
-    /// All guarantees.
-    Guarantees,
-    /// The stores to compare this one with.
-    Versus,
-    /// All kinds of requests, and the replies.
-    Requests,
-    /// The state of the servers.
-    Servers,
-    /// The event log.
-    Events,
-    /// The code that has just run.
-    Code,
-    /// The search for a run that breaks a guarantee.
-    Search,
-    /// The link to the run.
-    Share,
-    /// The dialog that makes a scene or a tag of this run, for another page.
-    Embed,
-    /// The help.
-    Help,
-}
-
-impl Drawer {
-    /// The drawer's name in `data-drawer`, and in the `data-testid` of its button.
-    fn name(self) -> &'static str {
-        match self {
-            Self::Options => "options",
-            Self::Guarantees => "guarantees",
-            Self::Versus => "versus",
-            Self::Requests => "requests",
-            Self::Servers => "servers",
-            Self::Events => "events",
-            Self::Code => "code",
-            Self::Search => "search",
-            Self::Share => "share",
-            Self::Embed => "embed",
-            Self::Help => "help",
-        }
-    }
-
-    fn label(self) -> &'static str {
-        match self {
-            Self::Options => "Options",
-            Self::Guarantees => "Guarantees",
-            Self::Versus => "Compare with…",
-            Self::Requests => "More requests",
-            Self::Servers => "Inspect servers",
-            Self::Events => "Events",
-            Self::Code => "Code",
-            Self::Search => "Search for a failure",
-            Self::Share => "Share",
-            Self::Embed => "Embed",
-            Self::Help => "Help",
-        }
-    }
-
-    /// Whether the drawer is a dialog, which takes the focus by itself and has its own button to close it.
-    fn is_dialog(self) -> bool {
-        matches!(self, Self::Embed | Self::Help)
-    }
-}
-
-/// The open drawers, the newest first.
-#[derive(Default)]
-pub(super) struct Drawers {
-    open: Vec<Drawer>,
-}
-
-impl Drawers {
-    /// Opens or closes drawers to suit a run that has just been opened.
-    pub(super) fn prepare_for(&mut self, start: &Start) {
-        if start.opens_search {
-            self.open = vec![Drawer::Search, Drawer::Options];
-        } else if start.scene.is_some() || start.second.is_some() {
-            self.close_all();
-        }
-    }
-
-    pub(super) fn is_open(&self, drawer: Drawer) -> bool {
-        self.open.contains(&drawer)
-    }
-
-    /// Opens a drawer above the others. Returns the selector of the element that should get the focus.
-    pub(super) fn open(&mut self, drawer: Drawer) -> Option<&'static str> {
-        self.close(drawer);
-        self.open.insert(0, drawer);
-        let selector = if drawer == Drawer::Code { ".code" } else { ".drawer" };
-        (!drawer.is_dialog()).then_some(selector)
-    }
-
-    pub(super) fn close(&mut self, drawer: Drawer) {
-        self.open.retain(|open| *open != drawer);
-    }
-
-    pub(super) fn close_all(&mut self) {
-        self.open.clear();
-    }
-
-    pub(super) fn close_newest(&mut self) {
-        if let Some(&newest) = self.open.first() {
-            self.close(newest);
-        }
-    }
-
-    /// Closes the drawer that is shown in this element.
-    pub(super) fn close_element(&mut self, element: &Element) {
-        let name = element.get_attribute("data-drawer");
-        self.open.retain(|open| Some(open.name()) != name.as_deref());
-    }
-}
 
 /// Renders the button that opens a drawer.
 pub(super) fn button(parts: &Parts<'_>, drawer: Drawer) -> Html {
@@ -188,7 +70,7 @@ fn contents(parts: &Parts<'_>, drawer: Drawer) -> Html {
                 .batch_callback(|command| vec![Msg::Command(command), Msg::ShowStage]);
             html! {
                 <options::Options key={parts.player.side as usize} config={config()} {send} {is_for_search}>
-                    if parts.is_comparison() { { comparison::side_controls(parts) } }
+                    if parts.is_comparison() { { side_controls(parts) } }
                     <TypeBar config={config()} send={swap} />
                 </options::Options>
             }
@@ -223,5 +105,18 @@ fn contents(parts: &Parts<'_>, drawer: Drawer) -> Html {
         Drawer::Share => html! { <share::SharePanel {player} /> },
         Drawer::Embed => html! { <embed::EmbedDialog {player} {on_close} /> },
         Drawer::Help => help::help(&config(), on_close),
+    }
+}
+
+/// Renders the controls that replace or close the side whose options are open.
+pub(super) fn side_controls(parts: &Parts<'_>) -> Html {
+    let side = parts.player.side;
+    let title = &parts.player.runs(Runs::titles)[side as usize];
+    let onclick = parts.callback(move |_| Msg::Compare(ComparisonEvent::Close(side)));
+    html! {
+        <div class="counts">
+            { parts.player.read(|player| store_menu(player.config(), &parts.on_open_store())) }
+            <button data-testid="close-side" {onclick}>{ "Close " }{ title }</button>
+        </div>
     }
 }

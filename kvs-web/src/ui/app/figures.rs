@@ -20,8 +20,7 @@ use web_sys::Element;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
-use super::parts::Parts;
-use super::{App, AppLocation, Msg};
+use super::{App, AppLocation, Msg, Parts};
 use crate::model::anomaly::Evidence;
 use crate::model::guide::GuidedPlayer;
 use crate::ui::canvas::DomCanvas;

@@ -5,8 +5,7 @@ use kvs_process::time::Time;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
-use super::parts::Parts;
-use super::{Drawer, Embedding, Msg, code, drawers, figures, tools};
+use super::{Drawer, Embedding, Msg, Parts, code, drawers, figures, tools};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::nav::nav;
 use crate::ui::panels::disclosure::Disclosure;

@@ -14,6 +14,7 @@ mod animation;
 mod anomaly_card;
 mod code;
 mod comparison;
+mod drawer;
 mod drawers;
 mod figures;
 mod keys;
@@ -33,13 +34,6 @@ mod tools;
 
 use std::rc::Rc;
 
-use address::AddressBar;
-pub use address::PageVisit;
-use animation::Animation;
-use anomaly_card::load_stop_setting;
-pub use drawers::Drawer;
-use drawers::Drawers;
-use figures::FigureCanvas;
 use gloo_events::EventListener;
 use kvs_draw::stage::{Intent, StagePart, menu};
 use kvs_lesson::playthrough::Pane;
@@ -48,17 +42,28 @@ use kvs_lesson::work::JobReport;
 use kvs_player::{Changes, Command, CommandError, Player};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
-use listeners::listeners;
-use memory::MemoryMonitor;
-pub use message::Msg;
-use panel_cache::{PanelCache, PanelGroup};
-use parts::Parts;
-use solved::SolvedReporter;
-use stage::Stages;
 use wasm_bindgen::JsValue;
 use web_sys::{Element, ScrollLogicalPosition};
 use yew::prelude::*;
 
+use self::address::AddressBar;
+pub use self::address::PageVisit;
+use self::animation::Animation;
+use self::anomaly_card::load_stop_setting;
+pub use self::drawer::Drawer;
+use self::drawer::Drawers;
+use self::figures::FigureCanvas;
+use self::listeners::listeners;
+use self::memory::MemoryMonitor;
+pub use self::message::Msg;
+use self::panel_cache::{PanelCache, PanelGroup};
+use self::solved::SolvedReporter;
+use self::stage::{StageCanvas, Stages};
+use super::frame::prefers_reduced_motion;
+use super::gesture::{Gesture, InputDevice};
+use super::nav::nav;
+use super::shared_player::SharedPlayer;
+use super::{focus, library};
 use crate::model::anomaly::Evidence;
 use crate::model::compare::{Runs, Side};
 use crate::model::front;
@@ -66,11 +71,6 @@ use crate::model::glossary::Term;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::keymap::KeyAction;
 use crate::model::work::Verdicts;
-use crate::ui::frame::prefers_reduced_motion;
-use crate::ui::gesture::{Gesture, InputDevice};
-use crate::ui::nav::nav;
-use crate::ui::shared_player::SharedPlayer;
-use crate::ui::{focus, library};
 
 /// The most work that a command does right away. The rest is left to later frames, so that the tab doesn't freeze.
 const WORK_LIMIT: u64 = 2_000;
@@ -151,6 +151,20 @@ pub struct App {
     solved: SolvedReporter,
     memory: MemoryMonitor,
     listeners: Vec<EventListener>,
+}
+
+/// A read-only view of the app's state, for one render.
+#[derive(Clone, Copy)]
+struct Parts<'a> {
+    ctx: &'a Context<App>,
+    player: &'a SharedPlayer,
+    panels: &'a PanelCache,
+    stage: &'a StageCanvas,
+    figure: &'a FigureCanvas,
+    drawers: &'a Drawers,
+    verdicts: Option<&'a Rc<Verdicts>>,
+    notice: Option<&'a AttrValue>,
+    explained_term: Option<Term>,
 }
 
 impl Component for App {

@@ -1,22 +1,16 @@
 //! The parts from which the [layouts](super::layouts) are put together.
 
-use std::rc::Rc;
-
 use kvs_lesson::library::AuthorFile;
 use kvs_player::Player;
 use kvs_process::message::Caption;
 use yew::prelude::*;
 
 use super::anomaly_card::{AnomalyCard, stop_switch};
-use super::drawers::Drawers;
-use super::figures::FigureCanvas;
-use super::panel_cache::{PanelCache, PanelGroup};
-use super::stage::StageCanvas;
-use super::{App, Msg};
+use super::panel_cache::PanelGroup;
+use super::{Msg, Parts};
 use crate::model::compare::{ComparisonEvent, Runs, Side};
 use crate::model::glossary::Term;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
-use crate::model::work::Verdicts;
 use crate::ui::library;
 use crate::ui::panels::emphasis::{colored, rich_text_with_words};
 use crate::ui::panels::notice::notice;
@@ -24,24 +18,9 @@ use crate::ui::panels::run_controls::RunControls;
 use crate::ui::panels::store_tabs::{OpenStore, onward};
 use crate::ui::panels::suggestion::{definition, hint, suggestion};
 use crate::ui::panels::verdict::VerdictLine;
-use crate::ui::shared_player::SharedPlayer;
 
 /// A caption with more bytes than this gets smaller type, so that it fits above the stage on a phone.
 const SHORT_CAPTION_MAX: usize = 170;
-
-/// A read-only view of the app's state, for one render.
-#[derive(Clone, Copy)]
-pub(super) struct Parts<'a> {
-    pub(super) ctx: &'a Context<App>,
-    pub(super) player: &'a SharedPlayer,
-    pub(super) panels: &'a PanelCache,
-    pub(super) stage: &'a StageCanvas,
-    pub(super) figure: &'a FigureCanvas,
-    pub(super) drawers: &'a Drawers,
-    pub(super) verdicts: Option<&'a Rc<Verdicts>>,
-    pub(super) notice: Option<&'a AttrValue>,
-    pub(super) explained_term: Option<Term>,
-}
 
 impl Parts<'_> {
     /// Returns a callback whose messages are about the side that these parts show.

@@ -14,14 +14,13 @@ use kvs_lesson::workshop::WorkshopFile;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
-use super::parts::Parts;
 use super::scene_controls::SceneControls;
 use super::solved::solver_name;
-use super::{App, AppLocation, Msg, code, figures, panes};
-use crate::model::code::latest;
+use super::{App, AppLocation, Msg, Parts, code, figures, panes};
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::problem_report::ProblemReport;
+use crate::model::shown_code::latest;
 use crate::model::transcript::{Filter, newest_first};
 use crate::ui::address::current_url;
 use crate::ui::panels::scene_texts::{ReservedSpace, TextPosition, text_above, text_below};

@@ -4,8 +4,7 @@ use gloo_timers::callback::Interval;
 use kvs_player::Player;
 use yew::prelude::*;
 
-use super::Msg;
-use super::parts::Parts;
+use super::{Msg, Parts};
 use crate::ui::panels::time_controls::clock;
 use crate::ui::shared_player::SharedPlayer;
 

@@ -15,8 +15,7 @@ use web_sys::Element;
 use yew::html::Scope;
 use yew::prelude::*;
 
-use super::parts::Parts;
-use super::{App, Drawer, Msg, seek_status};
+use super::{App, Drawer, Msg, Parts, seek_status};
 use crate::model::compare::{Runs, Side};
 use crate::model::guide::GuidedPlayer;
 use crate::model::keymap::KeyAction;

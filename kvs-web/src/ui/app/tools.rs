@@ -9,8 +9,7 @@ use kvs_process::process::NodeId;
 use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
-use super::parts::Parts;
-use super::{Drawer, Msg, drawers};
+use super::{Drawer, Msg, Parts, drawers};
 use crate::model::compare::Side;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::keymap::KeyAction;

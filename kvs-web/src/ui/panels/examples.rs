@@ -10,8 +10,8 @@ use yew::prelude::*;
 
 use super::emphasis::rich_text;
 use super::term::term;
+use crate::model::examples::written_example;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
-use crate::model::zoo::examples::written_example;
 use crate::model::zoo::guarantees::{lacking, search_against};
 use crate::ui::library;
 use crate::ui::shared_player::SharedPlayer;

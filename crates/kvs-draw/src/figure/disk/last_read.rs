@@ -7,9 +7,9 @@
 use kvs_process::status::Lookup;
 
 use super::contents::{RecordRow, Remark};
-use super::panel::{GAP, GUTTER_WIDTH, LINE_HEIGHT, PADDING, Panel, PlacedRow, REMARK_WIDTH};
+use super::panel::{GAP, GUTTER_WIDTH, LINE_HEIGHT, PADDING, Panel, PlacedRow, REMARK_WIDTH, line_y};
 use crate::colors::Hue;
-use crate::figure::canvas::{Canvas, END, fitted};
+use crate::figure::canvas::{Canvas, END, MIDDLE, START, fitted};
 use crate::figure::look::{ASIDE, BAND, BOLD, MUTED, OUTLINE, SMALL, SOLID, STROKE, THICK};
 use crate::geometry::{Area, point};
 
@@ -108,6 +108,32 @@ impl LastRead {
             let height = if is_tested { TESTED_BIT_HEIGHT } else { BIT_HEIGHT };
             let center = point(left + pitch * (index as f64 + 0.5), y);
             canvas.rounded(look, Area::around(center, pitch - BIT_GAP, height), BIT_CORNER_RADIUS);
+        }
+    }
+}
+
+impl Panel<'_> {
+    /// Draws the title and the rows, and describes them for screen readers.
+    pub(super) fn draw_contents(&self, canvas: &mut Canvas, title: &str, read: &LastRead) {
+        let title_y = self.title_y();
+        canvas.text(MUTED, point(self.area.left + GUTTER_WIDTH, title_y), START, title);
+        canvas.describe(title);
+        if self.rows.iter().any(|row| !row.contents.filter.is_empty()) {
+            read.draw_filter_heading(canvas, self.area, title_y);
+        }
+
+        if self.rows.is_empty() {
+            let center = point(self.area.middle().x, line_y(self.area.top, 0));
+            canvas.text(MUTED + ASIDE, center, MIDDLE, "empty");
+            canvas.describe("Empty");
+        }
+        for row in &self.rows {
+            // Annotate the row before drawing it, because the annotation may include a highlight that belongs behind
+            // the cells.
+            read.annotate_row(canvas, self.area, row);
+            row.draw_name(canvas);
+            row.draw_cells(canvas, read.hue);
+            canvas.describe(&row.description());
         }
     }
 }

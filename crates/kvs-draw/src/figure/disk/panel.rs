@@ -2,13 +2,12 @@
 //!
 //! A panel has a title, and a row for each table or file. From left to right, a row consists of a gutter, its name, a
 //! cell for each record, and a column for its Bloom filter and a remark. The gutter and the last column show what the
-//! server's last read did, so [`LastRead`] fills them. All lengths are in pixels.
+//! server's last read did, so [`last_read`](super::last_read) fills them. All lengths are in pixels.
 
 use super::cell::{CellStyle, RecordCell};
 use super::contents::{RecordRow, Remark};
-use super::last_read::LastRead;
 use crate::colors::Hue;
-use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, START, fitted};
+use crate::figure::canvas::{Canvas, END, MARGIN, START, fitted};
 use crate::figure::look::{ASIDE, BAD, BOLD, MUTED, SMALL, SOLID, STROKE, THICK};
 use crate::geometry::{Area, Extent, Point, point};
 
@@ -65,30 +64,6 @@ impl<'a> Panel<'a> {
         }
     }
 
-    /// Draws the title and the rows, and describes them for screen readers.
-    pub(super) fn draw_contents(&self, canvas: &mut Canvas, title: &str, read: &LastRead) {
-        let title_y = self.title_y();
-        canvas.text(MUTED, point(self.area.left + GUTTER_WIDTH, title_y), START, title);
-        canvas.describe(title);
-        if self.rows.iter().any(|row| !row.contents.filter.is_empty()) {
-            read.draw_filter_heading(canvas, self.area, title_y);
-        }
-
-        if self.rows.is_empty() {
-            let center = point(self.area.middle().x, line_y(self.area.top, 0));
-            canvas.text(MUTED + ASIDE, center, MIDDLE, "empty");
-            canvas.describe("Empty");
-        }
-        for row in &self.rows {
-            // Annotate the row before drawing it, because the annotation may include a highlight that belongs behind
-            // the cells.
-            read.annotate_row(canvas, self.area, row);
-            row.draw_name(canvas);
-            row.draw_cells(canvas, read.hue);
-            canvas.describe(&row.description());
-        }
-    }
-
     /// Draws a text and a lightning bolt in the top right corner.
     pub(super) fn draw_crash_notice(&self, canvas: &mut Canvas, text: &str) {
         let center = point(self.area.right - PADDING - MARGIN, self.title_y());
@@ -96,7 +71,7 @@ impl<'a> Panel<'a> {
         canvas.text(SMALL + BAD, center - point(PADDING, 0.0), END, text);
     }
 
-    fn title_y(&self) -> f64 {
+    pub(super) fn title_y(&self) -> f64 {
         self.area.top + TITLE_HEIGHT / 2.0 + 1.0
     }
 }
@@ -131,7 +106,7 @@ impl<'a> PlacedRow<'a> {
         }
     }
 
-    fn draw_name(&self, canvas: &mut Canvas) {
+    pub(super) fn draw_name(&self, canvas: &mut Canvas) {
         let RecordRow { name, cells, .. } = self.contents;
         let has_lost_records = cells.iter().any(|cell| cell.style == CellStyle::Lost);
         let look = if has_lost_records { BOLD + BAD } else { BOLD };
@@ -143,7 +118,7 @@ impl<'a> PlacedRow<'a> {
     }
 
     /// Draws the cells. If the last read found its key in one of them, that cell gets a ring in the color `read_hue`.
-    fn draw_cells(&self, canvas: &mut Canvas, read_hue: Hue) {
+    pub(super) fn draw_cells(&self, canvas: &mut Canvas, read_hue: Hue) {
         let cells_left = self.name_left + NAME_WIDTH;
         if self.contents.cells.is_empty() {
             canvas.text(MUTED + ASIDE, point(cells_left, self.y), START, "empty");
@@ -168,7 +143,7 @@ impl<'a> PlacedRow<'a> {
         }
     }
 
-    fn description(&self) -> String {
+    pub(super) fn description(&self) -> String {
         let row = self.contents;
         let mut parts = Vec::new();
         if self.omitted > 0 {
@@ -184,7 +159,7 @@ impl<'a> PlacedRow<'a> {
 }
 
 /// Returns the vertical middle of a panel's line with this index.
-fn line_y(panel_top: f64, line: usize) -> f64 {
+pub(super) fn line_y(panel_top: f64, line: usize) -> f64 {
     panel_top + TITLE_HEIGHT + LINE_HEIGHT * (line as f64 + 0.5)
 }
 

@@ -7,12 +7,10 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::ops::{Range, RangeInclusive};
 
-use super::{Mutability, Path, PathRoot, PathSegment, SyntaxNode, Type};
+use super::{Expr, Mutability, Path, PathRoot, PathSegment, Pattern, Type};
 use crate::error::SourcePosition;
 use crate::integer::Integer;
 use crate::operator::{Arithmetic, ComparisonOp};
-
-pub(crate) type Expr = SyntaxNode<ExprKind>;
 
 pub(crate) enum ExprKind {
     /// An integer literal, and its type suffix.
@@ -138,8 +136,6 @@ impl Expr {
         Self::new(at, ExprKind::Call(Self::library(at, name), arguments))
     }
 }
-
-pub(crate) type Pattern = SyntaxNode<PatternKind>;
 
 pub(crate) enum PatternKind {
     /// `_`

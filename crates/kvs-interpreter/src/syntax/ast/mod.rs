@@ -11,15 +11,13 @@ mod types;
 
 use alloc::boxed::Box;
 
-pub(crate) use self::expression::{
-    Arm, BlockLines, Closure, Expr, ExprKind, Operator, Pattern, PatternKind, Statement,
-};
+pub(crate) use self::expression::{Arm, BlockLines, Closure, ExprKind, Operator, PatternKind, Statement};
 pub(crate) use self::file::{File, FixedItem, SettingDecl, SourceOrigin, TestFn};
 pub(crate) use self::item::{
     Alias, Bound, Definition, Field, Function, FunctionKind, Generics, Impl, ImplKind, Import, Module, ModuleId, ROOT,
     Variant,
 };
-pub(crate) use self::types::{Mutability, Path, PathOwner, PathRoot, PathSegment, Type, TypeKind};
+pub(crate) use self::types::{Mutability, Path, PathOwner, PathRoot, PathSegment, TypeKind};
 use crate::error::{SourcePosition, SourceSpan};
 
 /// An expression, a pattern or a type, with its location in the source code.
@@ -41,3 +39,9 @@ impl<T> SyntaxNode<T> {
         }
     }
 }
+
+pub(crate) type Expr = SyntaxNode<ExprKind>;
+
+pub(crate) type Pattern = SyntaxNode<PatternKind>;
+
+pub(crate) type Type = SyntaxNode<TypeKind>;

@@ -7,10 +7,8 @@ use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-use super::{Expr, SyntaxNode};
+use super::{Expr, Type};
 use crate::error::SourcePosition;
-
-pub(crate) type Type = SyntaxNode<TypeKind>;
 
 #[derive(Clone)]
 pub(crate) enum TypeKind {

@@ -5,22 +5,12 @@
 //! the client first sends a health check, which moves from server to server like a read. The first server that replies
 //! gets the write.
 
-use serde::Serialize;
-
+use super::pending::HealthCheck;
 use super::{Connection, SentRequest};
 use crate::client::{ClientLibrary, ClientNode, ClientTimer};
 use crate::message::{Message, health_check};
 use crate::model::RequestId;
 use crate::process::{Context, NodeId};
-
-/// The state of the health check that precedes a write.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(super) enum HealthCheck {
-    /// No server has replied yet, so the write has not been sent.
-    Unanswered,
-    /// A server has replied, and the write has been sent to it.
-    Passed,
-}
 
 impl SentRequest {
     /// Sends the request to its server, or the health check that it still waits for.

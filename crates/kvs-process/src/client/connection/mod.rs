@@ -8,6 +8,7 @@
 //! Requests are numbered within a *session*, a sequence of operations in which each ends before the next begins.
 
 mod health_check;
+pub(super) mod library;
 mod pending;
 mod responses;
 mod retries;
@@ -18,12 +19,12 @@ use alloc::vec::Vec;
 
 use serde::Serialize;
 
-use self::health_check::HealthCheck;
+use self::library::ClientLibrary;
 pub use self::pending::PendingOperation;
-use self::pending::SentRequest;
+use self::pending::{HealthCheck, SentRequest};
 pub use self::responses::SECOND_ROUND;
 pub use self::retries::{FAILED_OVER, GAVE_UP, REDIRECTED, REROUTED, RETRIED};
-use super::{ClientLibrary, ClientNode, ClientOptions, ClientTimer};
+use super::{ClientNode, ClientOptions, ClientTimer};
 use crate::data::SortedMap;
 use crate::message::{Call, Message, Return};
 use crate::model::{

@@ -5,7 +5,6 @@ use alloc::vec::Vec;
 
 use serde::{Serialize, Serializer};
 
-use super::HealthCheck;
 use crate::data::SortedMap;
 use crate::message::Call;
 use crate::model::{Key, KeyEntry, Request};
@@ -78,4 +77,13 @@ impl SentRequest {
             health_check: None,
         }
     }
+}
+
+/// The state of the health check that precedes a write.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+pub(super) enum HealthCheck {
+    /// No server has replied yet, so the write has not been sent.
+    Unanswered,
+    /// A server has replied, and the write has been sent to it.
+    Passed,
 }

@@ -28,6 +28,7 @@ mod operations;
 mod outage;
 mod recovery;
 mod rng;
+mod rotation;
 mod rounds;
 mod sequences;
 mod settings;
@@ -51,13 +52,14 @@ use kvs_sim::{Input, Pattern, Recording, Runner};
 
 pub(super) use self::leaders::LeaderClaim;
 pub(super) use self::operations::reads_several_keys;
-pub(super) use self::recovery::{releases, reliable_links, repairs_of, view_of_current_members};
+pub(super) use self::recovery::{releases, repairs_of, view_of_current_members};
 pub(super) use self::rng::RunRng;
-pub use self::settings::{CLIENTS_MIN, RandomRuns, RequestMix};
+pub use self::settings::{CLIENTS_MIN, RandomRuns};
 pub(crate) use self::settings::{CheckScope, FailedCheck};
-pub use self::style::Style;
+pub use self::style::{RequestMix, Style};
 use self::swarm::Swarm;
 pub use self::work_limit::WorkLimit;
+pub(super) use super::tally::reliable_links;
 use super::{Counterexample, RunCheck};
 
 /// One random run, which is checked after every event and input.

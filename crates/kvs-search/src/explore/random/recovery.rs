@@ -7,8 +7,7 @@ use alloc::vec::Vec;
 
 use kvs_process::model::{KVSOperation, numbered_key};
 use kvs_process::process::NodeId;
-use kvs_process::random::Probability;
-use kvs_process::store::{ClusterConfig, Fault, Guarantee, LinkOptions};
+use kvs_process::store::{Fault, Guarantee};
 use kvs_process::time::Span;
 use kvs_sim::check::{CheckedRun, RECOVERY_TIME, SPREADING_TIME, Violation, catching_up_time, is_stuck};
 use kvs_sim::world::{MessageStatus, World};
@@ -17,6 +16,7 @@ use kvs_sim::{Fate, Input, Runner};
 use super::RandomRun;
 use super::operations::ReadOrWrite;
 use crate::explore::CheckTarget;
+use crate::explore::tally::reliable_links;
 
 /// A client, and the server to which it sends its requests at the end of a run, after all faults have ended.
 #[derive(Clone, Copy)]
@@ -283,13 +283,4 @@ pub(crate) fn releases(world: &World) -> Vec<Input> {
         .into_iter()
         .filter(|(_, status, _)| *status == MessageStatus::Held);
     held.map(|(id, ..)| Input::message(id, Fate::Release)).collect()
-}
-
-/// Returns the usual links of a store, without loss and duplication.
-pub(crate) fn reliable_links(config: &ClusterConfig) -> LinkOptions {
-    LinkOptions {
-        loss: Probability::NEVER,
-        duplication: Probability::NEVER,
-        ..config.links
-    }
 }

@@ -12,36 +12,12 @@ use kvs_process::store::{Claim, ClusterConfig, Fault, Faults, Guarantee};
 use kvs_sim::check::{Violation, can_judge};
 use kvs_sim::world::Observer;
 
+use super::style::RequestMix;
 use super::{RandomRun, Style, WorkLimit};
 use crate::explore::{CheckTarget, Counterexample, RunCheck, Tally};
 
 /// The minimum number of clients, unless the user has set their number. Many races need a third client.
 pub const CLIENTS_MIN: u32 = 3;
-
-/// The requests of a random run.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct RequestMix {
-    /// The length of the fault phase in *moves*, each of which is at most one request or fault. A typical run makes
-    /// between this many and twice as many moves.
-    pub moves: u32,
-    /// The number of keys.
-    pub keys: u32,
-    /// The percentage of reads.
-    pub reads_percent: u32,
-    /// The percentage of deletes among the operations that are not reads.
-    pub deletes_percent: u32,
-}
-
-impl Default for RequestMix {
-    fn default() -> Self {
-        Self {
-            moves: 40,
-            keys: 2,
-            reads_percent: 40,
-            deletes_percent: 10,
-        }
-    }
-}
 
 /// The kinds of check that are applied to a run.
 #[derive(Clone, Copy, PartialEq, Eq)]

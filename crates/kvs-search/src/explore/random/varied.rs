@@ -5,14 +5,13 @@
 //! are undone, and the report names the rest.
 
 use alloc::borrow::Cow;
-use alloc::string::{String, ToString};
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::options::OptionSpec;
 use kvs_process::store::{ClusterConfig, DiskOptions};
 
-use super::{Counterexample, RandomRuns, RunRng, WorkLimit};
-use crate::explore::{RunCheck, replay_checked, without_needless_inputs};
+use super::{RandomRuns, RunRng, WorkLimit};
 
 /// Seeds alternate in blocks of this size between the original options and varied ones. The first block has the
 /// original options, so a bug that is easy to find is reported with the configuration that the user knows.
@@ -72,39 +71,6 @@ impl RandomRuns {
                 *config = changed;
             }
         }
-    }
-
-    /// Undoes the option changes that a counterexample doesn't need. Each option that the search has varied is reset to
-    /// its original value, provided that the run then still has the same safety violation.
-    pub(crate) fn restore_original_options(&self, mut found: Counterexample) -> Counterexample {
-        let varied_config = found.recording.config.clone();
-        for option in &self.varied_options {
-            if let Some(replayed) = self.replay_with_original(option, &found)
-                && replayed.violation == found.violation
-                && replayed.at == found.at
-            {
-                found = replayed;
-            }
-        }
-        if found.recording.config == varied_config {
-            found
-        } else {
-            without_needless_inputs(&found)
-        }
-    }
-
-    /// Replays a counterexample with the original value of one option. Returns `None` if the run then passes, or if the
-    /// option already has that value or can't be set to it.
-    fn replay_with_original(&self, option: &OptionSpec, found: &Counterexample) -> Option<Counterexample> {
-        let original = self.config.option(option.name)?;
-        if found.recording.config.option(option.name) == Some(original) {
-            return None;
-        }
-
-        let mut recording = found.recording.clone();
-        recording.config.set(option.name, &original.to_string()).ok()?;
-        let mut check = RunCheck::for_property(found.violation.property, &recording.config);
-        replay_checked(&mut check, &recording, found.at)
     }
 
     /// Returns a sentence that lists the options that the search has changed in the `config` of a run, if any.

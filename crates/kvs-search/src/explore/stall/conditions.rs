@@ -5,9 +5,9 @@
 
 use alloc::string::String;
 
-use kvs_process::time::{Span, Time};
+use kvs_process::time::Span;
 
-use super::trial::{Stall, Trial, TrialError};
+use super::trial::{ConditionStall, Stall, Trial, TrialError};
 use crate::explore::run_check::guarded;
 
 /// How long a protocol's liveness conditions must stay true to count as met. One moment is not enough, because they can
@@ -16,18 +16,6 @@ pub(super) const STABLE_TIME: Span = Span::from_secs(5);
 /// If a liveness condition never becomes true, the counterexample ends this long after the wait for the condition
 /// began.
 const REPORTED_WAIT: Span = Span::from_secs(1);
-
-/// The evidence that a protocol's liveness condition never becomes true, or doesn't stay true.
-pub(super) struct ConditionStall {
-    /// When the progress check began to wait for the condition.
-    pub(super) started_at: Time,
-    /// An early moment at which the condition was false.
-    pub(super) at: Time,
-    /// The error message that the condition returned at the time `at`.
-    pub(super) why: String,
-    /// Whether the condition became true during the wait, and then turned false again.
-    pub(super) is_relapse: bool,
-}
 
 /// The state of the protocol's own liveness conditions at one moment.
 enum ConditionState {

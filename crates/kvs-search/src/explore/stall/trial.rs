@@ -7,20 +7,20 @@
 //! compete. After a refusal or a timeout, the client retries with growing pauses, so servers have time to elect a
 //! leader and to clear their backlog.
 
+use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, KVStoreError, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Fault, Guarantee};
-use kvs_process::time::Span;
+use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Violation, is_stuck, settling_time};
 use kvs_sim::schedule::has_converged;
 use kvs_sim::{Input, Pattern, Runner};
 
 use super::EVENTS_MAX;
 use super::caused_messages::CausedMessages;
-use super::conditions::ConditionStall;
 use super::demands::{self, Demand, FirstReply};
 use super::lost_servers::LostServers;
 use crate::explore::endless::EventRate;
@@ -435,6 +435,18 @@ fn depends_on_data(refusal: KVStoreError) -> bool {
         refusal,
         StoreFull | KeyNotFound | KeyAlreadyExists | VersionMismatch { .. }
     )
+}
+
+/// The evidence that a protocol's liveness condition never becomes true, or doesn't stay true.
+pub(super) struct ConditionStall {
+    /// When the progress check began to wait for the condition.
+    pub(super) started_at: Time,
+    /// An early moment at which the condition was false.
+    pub(super) at: Time,
+    /// The error message that the condition returned at the time `at`.
+    pub(super) why: String,
+    /// Whether the condition became true during the wait, and then turned false again.
+    pub(super) is_relapse: bool,
 }
 
 #[cfg(test)]

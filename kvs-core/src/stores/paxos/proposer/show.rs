@@ -4,9 +4,9 @@ use alloc::vec::Vec;
 
 use kvs_process::status::{ServerRole, ServerStatus, Wait};
 
+use super::leader::Leader;
 use super::{Proposer, ProposerPhase};
 use crate::stores::paxos::Timer;
-use crate::stores::paxos::leader::Leader;
 use crate::stores::paxos::show::acceptors_wait;
 
 const WHY_PROMISES: &str = "Any two majorities share an acceptor, so a new leader can't overlook a committed slot.";

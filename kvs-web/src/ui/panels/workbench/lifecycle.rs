@@ -14,8 +14,8 @@
 use std::mem;
 
 use gloo_timers::callback::Timeout;
+use kvs_lesson::workbench::Answer;
 
-use super::rules::PreviousAnswer;
 use crate::ui::worker::{Worker, WorkerPool};
 
 /// Tracks a workbench's latest test: how far it has come, whether its verdict may be shown, and what has become of the
@@ -146,3 +146,6 @@ impl TestId {
         Self(self.0 + 1)
     }
 }
+
+/// The answer that a rule had before the current test replaced it. `None` if the book's version was in use.
+pub(super) struct PreviousAnswer(pub(super) Option<Answer>);

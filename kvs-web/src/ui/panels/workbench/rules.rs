@@ -14,6 +14,7 @@ use kvs_lesson::scene::Scene;
 use kvs_lesson::workbench::{Answer, Chapter, Rule, TestVerdict, TextOrigin, Workbench};
 use yew::prelude::*;
 
+use super::lifecycle::PreviousAnswer;
 use super::saved_work::{SavedWork, kept_rule};
 use super::widgets::button;
 use super::{Msg, WorkbenchPanel, WorkbenchTab};
@@ -21,9 +22,6 @@ use super::{Msg, WorkbenchPanel, WorkbenchTab};
 /// The name of the event that a workbench dispatches on `window` after saving an answer, to notify the other
 /// workbenches on the page. The browser's own `storage` event only reaches other tabs.
 pub(super) const RULE_EVENT: &str = "kvs-zoo:rule";
-
-/// The answer that a rule had before the current test replaced it. `None` if the book's version was in use.
-pub(super) struct PreviousAnswer(Option<Answer>);
 
 /// Returns `chapter` with the reader's saved answer filled in for each exercise that has one.
 pub(super) fn with_kept_rules(chapter: Chapter, scene: &Scene) -> Chapter {

@@ -9,7 +9,6 @@
 use kvs_process::process::NodeId;
 use kvs_search::moves::MoveInput;
 
-use super::layout::{ButtonPlacement, LineEnd};
 use crate::colors::{Hue, MUTED_HUE, hue_of_term};
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, fitted, text_width};
 use crate::figure::diagram::events::TracedFlight;
@@ -405,4 +404,25 @@ fn draw_wrapped_text(canvas: &mut Canvas, center: Point, width: f64, text: &str)
             line,
         );
     }
+}
+
+/// The areas of the inbox, the card and the buttons at the end of a node's line. They are all empty in the debugger.
+#[derive(Default)]
+pub(super) struct LineEnd {
+    pub(super) inbox: Area,
+    pub(super) card: Area,
+    /// The part of the card that holds the buttons.
+    pub(super) buttons: Area,
+    pub(super) button_placement: ButtonPlacement,
+}
+
+#[derive(Clone, Copy, Default, PartialEq)]
+pub(super) enum ButtonPlacement {
+    /// No server has a button.
+    #[default]
+    Nowhere,
+    /// In a row at the bottom of the card.
+    BelowFields,
+    /// In a column on the right of the card.
+    BesideFields,
 }

@@ -8,7 +8,7 @@ use kvs_process::process::NodeId;
 
 use super::MoveOptions;
 use super::columns::{MoveColumns, VERTICAL_SPACING};
-use super::inbox::{self, MOUSE_TARGET_HEIGHT, TOUCH_TARGET_HEIGHT};
+use super::inbox::{self, ButtonPlacement, LineEnd, MOUSE_TARGET_HEIGHT, TOUCH_TARGET_HEIGHT};
 use crate::figure::RunView;
 use crate::figure::canvas::{LINE, MARGIN};
 use crate::figure::diagram::Axis;
@@ -84,27 +84,6 @@ impl LineEnds {
             ..self.0
         }
     }
-}
-
-/// The areas of the inbox, the card and the buttons at the end of a node's line. They are all empty in the debugger.
-#[derive(Default)]
-pub(super) struct LineEnd {
-    pub(super) inbox: Area,
-    pub(super) card: Area,
-    /// The part of the card that holds the buttons.
-    pub(super) buttons: Area,
-    pub(super) button_placement: ButtonPlacement,
-}
-
-#[derive(Clone, Copy, Default, PartialEq)]
-pub(super) enum ButtonPlacement {
-    /// No server has a button.
-    #[default]
-    Nowhere,
-    /// In a row at the bottom of the card.
-    BelowFields,
-    /// In a column on the right of the card.
-    BesideFields,
 }
 
 impl ButtonPlacement {

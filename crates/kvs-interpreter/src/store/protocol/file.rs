@@ -26,9 +26,9 @@ use kvs_process::store::{
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
-use super::{EntryPoint, FileHooks, TEXT_MAX, intern};
 use crate::error::{self, Error, TrapResult};
 use crate::fuel::Fuel;
+use crate::store::hooks::{EntryPoint, FileHooks, TEXT_MAX, intern};
 use crate::store::invariants::ERROR;
 use crate::store::options::InterpretedOptions;
 use crate::store::process::InterpretedServer;

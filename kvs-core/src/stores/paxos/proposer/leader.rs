@@ -17,7 +17,7 @@ use kvs_process::replication::{LogCommand, Votes};
 use serde::Serialize;
 
 use self::heartbeats::ReplicaProgress;
-use super::{Ballot, Message, P2a, P2b, PaxosConfig, PaxosNodes, Proposer, Rule, Timer};
+use crate::stores::paxos::{Ballot, Message, P2a, P2b, PaxosConfig, PaxosNodes, Proposer, Rule, Timer};
 
 /// A vote for another ballot, or for a slot that is not in the leader's log, was ignored.
 pub const STALE_VOTE: Mark = Mark("ignores the answer, because it is outdated");
@@ -44,7 +44,7 @@ impl Proposal {
 
 /// The state of a proposer while it leads one ballot. None of it is on disk.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(super) struct Leader {
+pub(in crate::stores::paxos) struct Leader {
     #[serde(skip)]
     config: Arc<PaxosConfig>,
     #[serde(skip)]

@@ -4,6 +4,8 @@
 //! simulator's types. The methods are optional. Without them, figures show the first few fields of the server's state,
 //! and the first map that has the clients' keys.
 
+mod reported;
+
 use alloc::boxed::Box;
 use alloc::string::{String, ToString};
 use alloc::sync::Arc;
@@ -14,15 +16,15 @@ use kvs_process::process::NodeId;
 use kvs_process::status::{Field, LogEntry, ServerStatus, ServerValues, Wait};
 use kvs_process::time::Span;
 
-use super::reported::{ReportedFieldValue, ReportedLogEntry, ReportedValues, ReportedWait, StatusHead};
-use super::{EntryPoint, FileHooks, intern};
+use self::reported::{ReportedFieldValue, ReportedLogEntry, ReportedValues, ReportedWait, StatusHead};
+use super::code::StoreCode;
+use super::compiled::InspectState;
+use super::encoding::node_value;
+use super::hooks::{EntryPoint, FileHooks, intern};
+use super::payload::InterpretedPayload;
 use crate::error::{Trap, TrapResult};
 use crate::fuel::Fuel;
 use crate::layout::Layout;
-use crate::store::code::StoreCode;
-use crate::store::compiled::InspectState;
-use crate::store::encoding::node_value;
-use crate::store::payload::InterpretedPayload;
 use crate::value::Value;
 use crate::view::{Collection, Printer, View};
 

@@ -13,8 +13,8 @@ use kvs_process::process::SyncContext;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
 use tokio::sync::oneshot;
 
-use super::AsyncProcess;
-use super::server::{CallId, Message, Timer, Tokio};
+use super::{CallId, Message, Timer, Tokio};
+use crate::asynchronous::AsyncProcess;
 use crate::disk::SharedDisk;
 use crate::time::Time;
 use crate::values::KeyValue;

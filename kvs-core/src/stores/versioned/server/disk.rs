@@ -2,9 +2,9 @@
 
 use kvs_process::process::{Context, Mark, StoreContext};
 
-use super::{KeyValueServer, VersionedServer};
 use crate::server::{RECOVERED, STARTS_EMPTY};
 use crate::storage::engine::EngineOptions;
+use crate::stores::versioned::{KeyValueServer, VersionedServer};
 
 /// A server that has lost its data numbers versions from 1 again, but in a new generation.
 pub const NEW_GENERATION: Mark = Mark("adds a new suffix to its versions, so that no old version matches");

@@ -15,9 +15,9 @@ use kvs_sim::check::Judge;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::{Recording, Runner, WorkMeter};
 
-use super::translate::{count_omissions, translate_run};
-use crate::model::guide::OPENING_WORK;
-use crate::model::work::CheckResults;
+use super::work::CheckResults;
+use super::zoo::opening::OPENING_WORK;
+use super::zoo::translate::{count_omissions, translate_run};
 
 /// Pairs of a guarantee and a schedule that violates it. They are tried in this order.
 const EXAMPLES: [(Guarantee, &str); 8] = [

@@ -4,25 +4,16 @@
 //! `status` that describe it. These have to be interpreted, too. [`FileHooks`] holds an [`EntryPoint`] for each of
 //! them.
 //!
-//! - `protocol` builds the store from the result of the file's `server` function.
-//! - `settings` handles the file's `rules!` and `options!`.
-//! - `status` describes the store's servers, and `label` describes their messages and timers.
-//! - `reported` has the types into which `status` decodes the results of the file's methods.
+//! The results are used elsewhere: `protocol/file.rs` builds the store, `file_state` describes its servers, and
+//! `payload/file.rs` its messages and timers.
 
-mod label;
-mod protocol;
-mod reported;
 mod settings;
-mod status;
 
 use alloc::string::String;
 use alloc::vec::Vec;
 
 use serde::de::DeserializeOwned;
 
-pub(super) use self::label::{FilePayload, PayloadKind};
-pub(super) use self::protocol::compose;
-pub(super) use self::status::FileState;
 use crate::check::TypeChecker;
 use crate::error::{Result, SourcePosition, Trap, TrapResult};
 use crate::fuel::Fuel;
@@ -34,7 +25,7 @@ use crate::value::Value;
 use crate::view::shortened;
 
 /// The maximum number of characters in a label, a field, or the message of a failed check.
-const TEXT_MAX: usize = 400;
+pub(super) const TEXT_MAX: usize = 400;
 /// The maximum number of entries in a table of interned values, which are never freed. A limit is needed because the
 /// interpreter doesn't check lifetimes, so a file can use any number of computed strings as `&'static str` names.
 const INTERNED_MAX: usize = 5_000;
@@ -46,19 +37,19 @@ pub(super) struct FileHooks {
 
     // Each of these entry points calls the file's `server` function, and evaluates one part of the `Servers` builder
     // that it returns.
-    composition: EntryPoint,
-    survives: EntryPoint,
-    invariant: EntryPoint,
-    eventually: EntryPoint,
+    pub(super) composition: EntryPoint,
+    pub(super) survives: EntryPoint,
+    pub(super) invariant: EntryPoint,
+    pub(super) eventually: EntryPoint,
 
     // These call optional methods of the file's `impl Process`.
-    status: Option<EntryPoint>,
-    fields: Option<EntryPoint>,
-    waits: Option<EntryPoint>,
-    values: Option<EntryPoint>,
-    actions: Option<EntryPoint>,
-    describe: Option<EntryPoint>,
-    describe_timer: Option<EntryPoint>,
+    pub(super) status: Option<EntryPoint>,
+    pub(super) fields: Option<EntryPoint>,
+    pub(super) waits: Option<EntryPoint>,
+    pub(super) values: Option<EntryPoint>,
+    pub(super) actions: Option<EntryPoint>,
+    pub(super) describe: Option<EntryPoint>,
+    pub(super) describe_timer: Option<EntryPoint>,
 }
 
 impl FileHooks {
@@ -116,11 +107,11 @@ fn find_server_function(file: &File) -> Result<&Function> {
 }
 
 /// An `entry_…` function of `library/file.rs`, which wraps a function of the reader's file.
-struct EntryPoint {
+pub(super) struct EntryPoint {
     function: FunctionId,
-    result: Layout,
+    pub(super) result: Layout,
     /// The position of the wrapped function. Errors without a position of their own are reported here.
-    at: SourcePosition,
+    pub(super) at: SourcePosition,
 }
 
 impl EntryPoint {
@@ -134,7 +125,7 @@ impl EntryPoint {
     }
 
     /// Calls the function, and charges its work to `fuel`.
-    fn call(&self, program: &CheckedProgram, arguments: Vec<Value>, fuel: &mut Fuel) -> TrapResult<Value> {
+    pub(super) fn call(&self, program: &CheckedProgram, arguments: Vec<Value>, fuel: &mut Fuel) -> TrapResult<Value> {
         let outcome = machine::run(program, self.function, arguments, &mut NoHost::default());
         let value = outcome.result.map_err(|trap| trap.or_at(self.at))?;
         fuel.burn(outcome.fuel.burned()).map_err(|trap| trap.or_at(self.at))?;
@@ -142,7 +133,7 @@ impl EntryPoint {
     }
 
     /// Calls the function, and converts its result to the compiled type `T`, which must have the same encoding.
-    fn call_as<T: DeserializeOwned>(
+    pub(super) fn call_as<T: DeserializeOwned>(
         &self,
         program: &CheckedProgram,
         arguments: Vec<Value>,
@@ -161,7 +152,7 @@ pub(super) fn intern(name: &str) -> TrapResult<&'static str> {
     intern_in(&NAMES, shortened(name, TEXT_MAX)).map(String::as_str)
 }
 
-fn intern_in<T: PartialEq>(table: &'static boxcar::Vec<T>, item: T) -> TrapResult<&'static T> {
+pub(super) fn intern_in<T: PartialEq>(table: &'static boxcar::Vec<T>, item: T) -> TrapResult<&'static T> {
     match table.iter().find(|(_, known)| **known == item) {
         Some((_, known)) => Ok(known),
         None if table.count() >= INTERNED_MAX => Err(Trap::limit_exceeded("so many names of fields and messages")),

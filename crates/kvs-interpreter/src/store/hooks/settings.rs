@@ -31,7 +31,7 @@ impl FileHooks {
     }
 
     /// Returns the rules and options that the type `options` contains, in the order of its fields.
-    pub(super) fn settings_of(&self, options: &Layout) -> Result<Vec<&SettingDecl>> {
+    pub(crate) fn settings_of(&self, options: &Layout) -> Result<Vec<&SettingDecl>> {
         let Layout::Struct(options) = options else {
             return Err(self
                 .composition
@@ -100,7 +100,7 @@ impl FileHooks {
 impl SettingDecl {
     /// Builds the `OptionSpec` for this rule or option, and leaks it to get a `'static` reference. `text` is the file's
     /// source, whose doc comment for the setting becomes the help text.
-    pub(super) fn leak_spec(&self, text: &str) -> &'static OptionSpec {
+    pub(crate) fn leak_spec(&self, text: &str) -> &'static OptionSpec {
         let name = leak(&self.name);
         let label = leak(&self.label);
         let help = leak(&docs_above(self.line, text));

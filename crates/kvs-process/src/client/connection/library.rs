@@ -6,7 +6,7 @@ use alloc::vec::Vec;
 
 use serde::{Serialize, Serializer};
 
-use super::{ClientNode, Connection};
+use crate::client::{ClientNode, Connection};
 use crate::data::{Boxable, Boxed};
 use crate::message::{Call, Message, Traffic};
 use crate::model::{KVSOperation, Request, Response};
@@ -107,14 +107,14 @@ pub trait ClientLibrary: Boxable + Inspect {
 }
 
 /// A client library with its type erased.
-pub(super) type AnyLibrary = Boxed<dyn ClientLibrary>;
+pub(in crate::client) type AnyLibrary = Boxed<dyn ClientLibrary>;
 
 impl AnyLibrary {
-    pub(super) fn new(library: impl ClientLibrary) -> Self {
+    pub(in crate::client) fn new(library: impl ClientLibrary) -> Self {
         Self(Box::new(library))
     }
 
-    pub(super) fn is_plain(&self) -> bool {
+    pub(in crate::client) fn is_plain(&self) -> bool {
         self.downcast_ref::<Plain>().is_some()
     }
 }
@@ -127,6 +127,6 @@ impl Serialize for AnyLibrary {
 
 /// The library that overrides nothing.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub(super) struct Plain;
+pub(in crate::client) struct Plain;
 
 impl ClientLibrary for Plain {}

@@ -13,11 +13,11 @@ use kvs_process::message::{Color, Label, MessageKind, Payload, Routine};
 use kvs_process::model::{self, Key, Write};
 use serde::Deserialize;
 
-use super::{EntryPoint, FileHooks, TEXT_MAX, intern, intern_in};
 use crate::error::TrapResult;
 use crate::fuel::Fuel;
 use crate::layout::Layout;
 use crate::store::code::StoreCode;
+use crate::store::hooks::{EntryPoint, FileHooks, TEXT_MAX, intern, intern_in};
 use crate::value::Value;
 use crate::view::{Printer, View, shortened};
 

@@ -3,6 +3,8 @@
 //! [`EditableProtocol`] wraps a store's original protocol, and at first only delegates to it. Once a [`Program`] is
 //! installed, it builds interpreted servers instead, and adds the invariants that check them.
 
+mod file;
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -16,6 +18,7 @@ use kvs_process::store::{
     AnyProtocol, Claim, ClusterConfig, OptionError, PartNames, StoreProtocol, Survives, Testability,
 };
 
+pub(super) use self::file::compose;
 use super::invariants::{CompiledInvariant, StepInvariant};
 use super::options::InterpretedOptions;
 use super::process::InterpretedServer;

@@ -12,8 +12,8 @@ use kvs_process::status::{Blocked, FieldValue, LogEntry, Need, ServerRole, Term,
 use kvs_process::time::Span;
 use serde::Deserialize;
 
-use super::{TEXT_MAX, intern};
 use crate::error::TrapResult;
+use crate::store::hooks::{TEXT_MAX, intern};
 use crate::view::shortened;
 
 /// The parts of a [`ServerStatus`](kvs_process::status::ServerStatus) other than its log entries and its fields.

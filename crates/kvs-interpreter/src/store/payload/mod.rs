@@ -4,6 +4,8 @@
 //! [`InterpretedPayload`] therefore bundles the value with its encoding and a source for its label. Both are computed
 //! during the step that creates the value, where a failure can still be reported as an error in that step.
 
+mod file;
+
 use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -12,9 +14,9 @@ use core::fmt;
 use kvs_process::message::{Label, PeerMessage, Timer};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use self::file::{FilePayload, PayloadKind};
 use super::code::{Describer, StoreCode};
 use super::encoding::serialize_raw;
-use super::file::{FilePayload, PayloadKind};
 use super::limits::{self, SIZE_MAX, SMALL_SIZE_MAX};
 use super::mapping::TypeMapping;
 use crate::error::TrapResult;
