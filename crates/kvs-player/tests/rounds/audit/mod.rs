@@ -8,6 +8,8 @@ mod faults;
 mod moves;
 mod reach;
 mod requests;
+mod rounds;
+mod stretch;
 mod values;
 
 use std::collections::BTreeSet;

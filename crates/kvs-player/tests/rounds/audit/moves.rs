@@ -6,83 +6,88 @@
 use std::collections::BTreeSet;
 
 use kvs_explain::Absence;
-use kvs_explain::rounds::pill_of;
 use kvs_player::Player;
+use kvs_process::message::Message;
+use kvs_process::model::Outcome;
 use kvs_process::process::NodeId;
-use kvs_process::status::{EntryState, LogEntry, Need, Wait};
-use kvs_process::time::{Span, Time};
+use kvs_process::status::Wait;
+use kvs_process::time::Time;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{MessageStatus, World};
-use kvs_sim::{Input, Runner, Trace, TraceEvent};
+use kvs_sim::{Operation, Runner, TraceEvent};
 
 use super::evidence::Evidence;
 use super::reach::{helpers, is_count};
 use super::requests::is_span;
-use super::{Audit, items, parts};
+use super::stretch::{Claim, Step, Stretch, has_pill};
+use super::{Audit, items};
 use crate::effort::effort;
 use crate::rounds::facts::{absence, waits};
 use crate::rounds::random_play::{play_by_hand, stores};
 
-/// Like a [`Template`](super::Template), but a sentence may make several claims.
-type Claim = (&'static str, fn(&Move<'_>, &[&str]) -> Option<bool>);
-
 const CLAIMS: &[Claim] = &[
-    ("After *, *", |it, parts| Some(is_span(parts[0], it.pause))),
-    ("* crashes.", |it, _| {
-        Some(it.before().is_up(it.subject?) && !it.after().is_up(it.subject?))
+    ("After *, *", |it, parts| {
+        let now = it.audit.player.now();
+        let mut times = it.audit.player.past_inputs().iter().map(|(at, _)| at.time);
+        Some(is_span(parts[0], now.since(times.rfind(|time| *time < now)?)))
     }),
-    ("* restarts.", |it, parts| {
-        let server = it.audit.node(parts[0]);
-        Some(server.is_none_or(|server| !it.before().is_up(server) && it.after().is_up(server)))
-    }),
-    ("It lets the messages of clients through.", |it, _| {
-        Some(!it.cuts_off_client()?)
-    }),
-    ("No message gets across.", |it, _| it.cuts_off_client()),
     ("The messages for * stay in the network.", |it, parts| {
         let (server, mut messages) = (it.audit.node(parts[0])?, it.after().in_flight().into_iter());
         Some(messages.any(|(_, status, envelope)| status == MessageStatus::Held && envelope.to == server))
     }),
     ("* gets “*” from *", |it, parts| {
-        let (sender, receiver) = (first_node(&it.audit, parts[2]), it.subject?);
-        let pill = parts[1].split('”').next()?;
-        Some(it.events.iter().any(|event| match event {
-            TraceEvent::Delivered { from, to, message, .. } => {
-                sender.is_none_or(|sender| sender == *from) && *to == receiver && pill_of(message).text == pill
-            }
-            _ => false,
-        }))
+        let (receiver, pill) = (it.subject?, parts[1].split('”').next()?);
+        let own = it
+            .delivered()
+            .filter(|(_, to, message)| *to == receiver && has_pill(message, pill));
+        it.has_ends(parts[2], own.map(|(from, ..)| from))
     }),
     ("* sends “*” to *", |it, parts| {
-        let (sender, receiver) = (it.subject?, first_node(&it.audit, parts[2]));
-        let pill = parts[1].split('”').next()?;
-        Some(it.events.iter().any(|event| match event {
-            TraceEvent::Sent { from, to, message, .. } | TraceEvent::Lost { from, to, message, .. } => {
-                *from == sender && receiver.is_none_or(|receiver| receiver == *to) && pill_of(message).text == pill
-            }
-            _ => false,
-        }))
+        let (sender, pill) = (it.subject?, parts[1].split('”').next()?);
+        let is_own = |(from, _, message): &(_, _, &Message)| *from == sender && has_pill(message, pill);
+        let receivers: Vec<NodeId> = it.sent().filter(is_own).map(|(_, to, _)| to).collect();
+        // An answer may leave out the copies that don't wait for the reader: lost ones, and idle heartbeats.
+        let in_flight = it.after().in_flight();
+        let is_told = |to: &NodeId| {
+            let envelopes = in_flight.iter().map(|(.., envelope)| envelope);
+            let mut new = envelopes.filter(|envelope| envelope.sent == it.after().now());
+            new.any(|envelope| envelope.to == *to && is_own(&(envelope.from, envelope.to, &envelope.message)))
+                || parts[2].contains(it.audit.player.names().name(*to))
+        };
+        let told = receivers.iter().copied().filter(is_told);
+        Some(it.has_ends(parts[2], receivers.iter().copied())? || it.has_ends(parts[2], told)?)
     }),
-    ("* appends * as entry *", |it, parts| it.has_stored(parts[1], parts[2])),
-    ("* stores * in slot *", |it, parts| it.has_stored(parts[1], parts[2])),
-    ("* commits `*`*", |it, parts| {
-        let is_it = |entry: &LogEntry| entry.state >= EntryState::Chosen && has_command(entry, parts[1]);
-        Some(it.logs()?.concat().iter().any(is_it))
+    ("* answers “*”.", |it, parts| {
+        let server = it.subject?;
+        let has_asked = |node| it.delivered().any(|(from, to, _)| from == node && to == server);
+        let mut sent = it.sent();
+        Some(sent.any(|(from, to, message)| from == server && has_asked(to) && has_pill(message, parts[1])))
     }),
-    ("* becomes * in term *", |it, parts| it.is_in_term(parts[2])),
-    ("* moves on to term *", |it, parts| it.is_in_term(parts[1])),
-    ("* doesn't lead.", |it, _| {
-        Some(!it.after().node(it.subject?).status().leads)
+    ("* times out*", |it, _| {
+        let mut events = it.events();
+        Some(events.any(|event| matches!(event, TraceEvent::Fired { node, .. } if Some(*node) == it.subject)))
     }),
-    ("* has now heard from *", |it, parts| {
-        let (server, words) = (it.subject?, parts[1].split([',', '.']).next()?);
-        let need = words.strip_suffix(" (counting itself)");
-        let mut stated = it.states.iter().flat_map(|world| waits(world, server));
-        Some(stated.any(|wait| {
-            wait.need == Need::Answers(wait.answered.len() + 1)
-                && it.audit.is_need(need.unwrap_or(words), server, &wait)
-                && wait.answered.contains(&server) == need.is_some()
-        }))
+    (
+        "“*” didn't wait for you, because it is routine and changes nothing there.",
+        |it, parts| {
+            let mut own = it.delivered().filter(|(.., message)| has_pill(message, parts[0]));
+            let contents = |world: &World, node| world.node(node).as_server().map(|server| server.lines());
+            Some(own.any(|(_, to, _)| contents(it.before(), to) == contents(it.after(), to)))
+        },
+    ),
+    ("*'s request has to wait.", |it, _| {
+        Some(it.sent().all(|(from, ..)| Some(from) != it.subject))
+    }),
+    ("*'s write is confirmed*", |it, _| {
+        let (operation, outcome) = it.ending()?;
+        Some(outcome.is_success() && !operation.op().puts().is_empty())
+    }),
+    ("* reads `*`*", |it, parts| {
+        let (_, Outcome::Ok(response)) = it.ending()? else {
+            return None;
+        };
+        let found = response.values()?.iter().map(|value| value.as_str());
+        Some(items(parts[1].trim_matches(['{', '}'])).eq(found))
     }),
     ("To *, * needs *, but * can answer.", |it, parts| {
         it.has_wait(parts, helpers)
@@ -92,11 +97,17 @@ const CLAIMS: &[Claim] = &[
     }),
     ("This answer doesn't count toward what * needs now.", |it, parts| {
         let (sender, waits) = it.last_answer_for(parts[0])?;
-        Some(waits.iter().all(|wait| !wait.answered.contains(&sender)))
+        let is_concerned = waits.iter().any(|wait| wait.among.contains(&sender));
+        Some(is_concerned && waits.iter().all(|wait| !wait.answered.contains(&sender)))
     }),
     ("* isn't waiting for this answer, *", |it, parts| {
         let (sender, waits) = it.last_answer_for(parts[0])?;
         Some(waits.iter().all(|wait| !wait.missing().contains(&sender)))
+    }),
+    ("* has no visible effect.", |it, _| {
+        let node = it.subject?;
+        let contents = |world: &World| world.node(node).as_server().map(|server| server.lines());
+        Some(contents(it.before()) == contents(it.after()))
     }),
     ("* is down.", |it, parts| it.are_absent(parts[0], Absence::Down)),
     ("* are down.", |it, parts| it.are_absent(parts[0], Absence::Down)),
@@ -108,83 +119,24 @@ const CLAIMS: &[Claim] = &[
     }),
 ];
 
-/// A plain replay of the latest move.
-struct Move<'a> {
-    audit: Audit<'a>,
-    /// The world before the move, and after each of its steps.
-    states: Vec<World>,
-    events: Vec<TraceEvent>,
-    /// The time since the move before.
-    pause: Span,
-    /// The node that the current sentence is about.
-    subject: Option<NodeId>,
-}
-
-impl<'a> Move<'a> {
-    /// Takes `runner` from the end of the move before to that of the latest one.
-    fn replay(audit: Audit<'a>, runner: &mut Runner) -> Self {
-        let (previous, now) = (runner.now(), audit.player.now());
-        assert!(runner.follow(audit.player.recording()));
-        runner.advance_to(Time::from_us(now.as_us() - 1), &mut ());
-
-        let mut states = vec![runner.world().clone()];
-        let mut trace = Trace::default();
-        while runner.has_step_by(now) && runner.step(&mut trace) {
-            states.push(runner.world().clone());
-        }
-        Self {
-            audit,
-            states,
-            events: trace.entries().iter().map(|entry| entry.event.clone()).collect(),
-            pause: now.since(previous),
-            subject: None,
-        }
+impl Stretch<'_> {
+    /// Checks the nodes at the beginning of `words` against the other ends of some messages.
+    fn has_ends(&self, words: &str, ends: impl Iterator<Item = NodeId>) -> Option<bool> {
+        let ends: Vec<NodeId> = ends.filter(|end| Some(*end) != self.subject).collect();
+        let group = [", and ", " and “", ", “", "."].iter().fold(words, |words, end| {
+            words.split_once(end).map_or(words, |(before, _)| before)
+        });
+        Some(self.is_group(group, &ends))
     }
 
-    fn before(&self) -> &World {
-        &self.states[0]
-    }
-
-    fn after(&self) -> &World {
-        self.audit.player.world()
-    }
-
-    fn cuts_off_client(&self) -> Option<bool> {
-        let (_, Input::Cut(links)) = self.audit.player.past_inputs().last()? else {
-            return None;
-        };
-        let is_client = |(from, _): &(NodeId, NodeId)| !self.audit.player.config().is_server(*from);
-        Some(links.directions().iter().any(is_client))
-    }
-
-    /// Returns the subject's log in each of the states.
-    fn logs(&self) -> Option<Vec<Vec<LogEntry>>> {
-        let server = self.subject?;
-        let log_in = |world: &World| world.node(server).status().log.into_iter().flatten().collect();
-        Some(self.states.iter().map(log_in).collect())
-    }
-
-    fn has_stored(&self, command: &str, position: &str) -> Option<bool> {
-        let (index, logs) = (leading_number(position)?, self.logs()?);
-        let quoted = command.strip_prefix('`').and_then(|rest| rest.split('`').next());
-        let is_it = |entry: &LogEntry| entry.index == index && quoted.is_none_or(|text| has_command(entry, text));
-        Some(
-            logs.concat()
-                .iter()
-                .any(|entry| is_it(entry) && !logs[0].contains(entry)),
-        )
-    }
-
-    fn is_in_term(&self, words: &str) -> Option<bool> {
-        let (server, term) = (self.subject?, format!("term {}", leading_number(words)?));
-        let is_in_it = |world: &World| {
-            world
-                .node(server)
-                .status()
-                .term
-                .is_some_and(|own| own.to_string() == term)
-        };
-        Some(self.states[1..].iter().any(is_in_it))
+    /// Returns the subject's operation that the move has ended.
+    fn ending(&self) -> Option<(&Operation, &Outcome)> {
+        let now = self.audit.player.now();
+        let mut operations = self.audit.player.history().latest(now);
+        operations.find_map(|operation| {
+            let ended = operation.ended.as_ref()?;
+            (ended.at == now && Some(operation.client()) == self.subject).then_some((operation, &ended.outcome))
+        })
     }
 
     /// Checks the goal, the server, the need and the count of a sentence about a wait.
@@ -200,10 +152,10 @@ impl<'a> Move<'a> {
     /// Returns the sender of the last message for a node, and the waits that the node has afterward.
     fn last_answer_for(&self, name: &str) -> Option<(NodeId, Vec<Wait>)> {
         let node = self.audit.node(name)?;
-        let sender = self.events.iter().rev().find_map(|event| match event {
-            TraceEvent::Delivered { from, to, .. } if *to == node && *from != node => Some(*from),
-            _ => None,
-        })?;
+        let (sender, ..) = self
+            .delivered()
+            .filter(|(from, to, _)| *to == node && *from != node)
+            .last()?;
         Some((sender, waits(self.after(), node)))
     }
 
@@ -217,66 +169,32 @@ impl<'a> Move<'a> {
         };
         Some(named.all(|node| absence(self.after(), asker, node) == Some(why)))
     }
-
-    /// Returns the false claims of a sentence.
-    fn false_claims(&mut self, sentence: &str) -> Vec<&'static str> {
-        let is_about_absence = [" down.", " beyond the wall."]
-            .iter()
-            .any(|end| sentence.ends_with(end));
-        let has_subject = !sentence.starts_with("It ") && !is_about_absence;
-        if has_subject && let Some(node) = subject_of(&self.audit, sentence) {
-            self.subject = Some(node);
-        }
-
-        let mut wrong = Vec::new();
-        for (template, check) in CLAIMS {
-            if let Some(parts) = parts(template, sentence) {
-                self.audit.used.insert(template);
-                if check(self, &parts) != Some(true) {
-                    wrong.push(*template);
-                }
-            }
-        }
-        wrong
-    }
 }
 
-/// Returns the node with which a sentence begins, maybe after a phrase such as "After 20 ms".
-fn subject_of(audit: &Audit<'_>, sentence: &str) -> Option<NodeId> {
-    first_node(audit, sentence).or_else(|| first_node(audit, sentence.split_once(", ")?.1))
-}
-
-fn first_node(audit: &Audit<'_>, words: &str) -> Option<NodeId> {
-    audit.node(words.split(|letter: char| !letter.is_alphanumeric()).next()?)
-}
-
-fn leading_number(words: &str) -> Option<u64> {
-    words
-        .split(|letter: char| !letter.is_ascii_digit())
-        .next()?
-        .parse()
-        .ok()
-}
-
-fn has_command(entry: &LogEntry, text: &str) -> bool {
-    entry.command.as_ref().is_some_and(|command| command.brief() == text)
-}
-
+/// Checks the latest move. `runner` is at the end of the move before.
 fn false_sentences(player: &Player, runner: &mut Runner, used: &mut BTreeSet<&'static str>) -> Vec<String> {
+    assert!(runner.follow(player.recording()));
+    runner.advance_to(Time::from_us(player.now().as_us() - 1), &mut ());
+    let steps = Step::record(runner, |runner| runner.has_step_by(player.now()));
+
     let text = player.narration().unwrap().caption();
     let text = format!("{} {}", text.headline, text.reason);
-    let audit = Audit {
-        player,
-        text: &text,
-        evidence: Evidence::default(),
-        asker: None,
-        used,
+    let mut last_move = Stretch {
+        audit: Audit {
+            player,
+            text: &text,
+            evidence: Evidence::default(),
+            asker: None,
+            used,
+        },
+        steps: &steps,
+        flights: &[],
+        subject: None,
     };
-    let mut last_move = Move::replay(audit, runner);
 
     let mut wrong = Vec::new();
     for sentence in text.split_inclusive(". ").map(str::trim) {
-        for claim in last_move.false_claims(sentence) {
+        for claim in last_move.false_claims(sentence, CLAIMS) {
             let schedule = Schedule::from_recording(player.recording());
             wrong.push(format!("FALSE: {claim}\nin: {text}\n{schedule}"));
         }
@@ -299,10 +217,7 @@ fn each_claim_in_the_answer_to_a_move_is_true() {
     }
 
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
-    let unused: Vec<_> = CLAIMS
-        .iter()
-        .map(|(text, _)| text)
-        .filter(|text| !used.contains(*text))
-        .collect();
+    let claims = CLAIMS.iter().chain(super::stretch::CLAIMS).map(|(text, _)| text);
+    let unused: Vec<_> = claims.filter(|text| !used.contains(*text)).collect();
     assert!(unused.is_empty(), "these claims never came up: {unused:#?}");
 }

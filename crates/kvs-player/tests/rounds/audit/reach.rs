@@ -90,8 +90,10 @@ pub(super) const TEMPLATES: &[Template] = &[
     ("On *'s side, * can't get *.", |audit, parts| {
         let (client, server) = (audit.node(parts[0])?, audit.node(parts[1])?);
         let is_it = |(state, wait): (&Sim, Wait)| {
-            let need = parts[2].strip_suffix(&format!(" to {}", wait.goal));
-            need.is_some_and(|need| audit.is_need(need, server, &wait)) && is_hopeless(&wait, server, state.world())
+            let is_told = |(end, to): (usize, &str)| {
+                audit.is_need(&parts[2][..end], server, &wait) && audit.is_goal(&parts[2][end + to.len()..], &wait)
+            };
+            parts[2].match_indices(" to ").any(is_told) && is_hopeless(&wait, server, state.world())
         };
         Some(absence(audit.player.world(), client, server).is_none() && audit.stated_waits(server).any(is_it))
     }),
@@ -117,7 +119,7 @@ pub(super) fn helpers(wait: &Wait, server: NodeId, world: &World) -> Vec<NodeId>
     wait.among.iter().copied().filter(can_help).collect()
 }
 
-fn is_hopeless(wait: &Wait, server: NodeId, world: &World) -> bool {
+pub(super) fn is_hopeless(wait: &Wait, server: NodeId, world: &World) -> bool {
     match wait.need {
         Need::Answers(needed) => helpers(wait, server, world).len() < needed,
         Need::Other(_) => helpers(wait, server, world).is_empty() && !wait.among.is_empty(),
@@ -161,7 +163,9 @@ impl Audit<'_> {
 
     pub(super) fn is_goal(&self, words: &str, wait: &Wait) -> bool {
         let names = self.player.names();
+        let is_for_request = matches!(&wait.blocked, Blocked::Requests(requests) if !requests.is_empty());
         words == names.replace_debug_ids(&names.replace_ids(&wait.goal))
+            || (words == "complete a request" && is_for_request)
     }
 
     /// Whether words such as `2 of 3 acceptors` say what a wait of `server` needs.
