@@ -56,3 +56,14 @@ fn undo_restores_the_end_of_the_old_branch() {
 
     assert_eq!(player.horizon(), end);
 }
+
+#[test]
+fn undo_after_a_rewind_goes_to_the_moment_that_it_changes() {
+    let mut player = finished_run();
+    crash_a_server_at_40_ms(&mut player);
+    apply(&mut player, seek_ms(10));
+
+    apply(&mut player, Command::Undo);
+
+    assert_eq!(player.now(), Time::from_us(40_000));
+}

@@ -122,3 +122,18 @@ fn a_mirrored_request_that_is_stuck_does_not_hold_up_the_other_side() {
     assert_eq!(Side::BOTH.map(is_answered), [true, false]);
     assert!(reader.player(Side::Second).is_playing());
 }
+
+#[test]
+fn undo_after_a_reload_takes_back_the_readers_actions_but_not_the_opening() {
+    for page in ["replicated", "compare/calm"] {
+        let mut reader = Reader::open(page);
+        let opening = reader.player(Side::First).recording().clone();
+        reader.send(BOB_PUTS);
+        let mut reloaded = Reader::open(&reader.runs.link());
+
+        reloaded.apply(Side::First, Command::Undo);
+
+        assert_eq!(reloaded.player(Side::First).recording(), &opening, "{page}");
+        assert!(!reloaded.player(Side::First).can_undo(), "{page}");
+    }
+}

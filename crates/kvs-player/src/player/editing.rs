@@ -39,6 +39,8 @@ pub(super) struct RecordingTail {
     inputs: Vec<(Moment, Input)>,
     /// How far the run had been played with this ending.
     horizon: Time,
+    /// When the two endings begin to differ.
+    edited_at: Time,
 }
 
 /// A run that the player has left, and can return to.
@@ -64,6 +66,20 @@ impl Player {
     /// configuration.
     pub fn can_restore_replaced(&self) -> bool {
         !self.replaced_runs.undo.is_empty()
+    }
+
+    /// Lets undo take back the inputs that the run was opened with, one of these instants at a time. They must be in
+    /// order.
+    pub fn make_undoable(&mut self, instants: impl IntoIterator<Item = Time>) {
+        for instant in instants {
+            let tail = RecordingTail {
+                start: self.recording().inputs().partition_point(|(at, _)| at.time < instant),
+                inputs: Vec::new(),
+                horizon: instant,
+                edited_at: instant,
+            };
+            self.branches.undo.push(tail);
+        }
     }
 
     pub(super) fn undo(&mut self) -> Changes {
@@ -152,6 +168,7 @@ impl Player {
             start,
             inputs: self.recording().inputs()[start..].to_vec(),
             horizon: self.horizon(),
+            edited_at: self.now(),
         }
     }
 
@@ -161,8 +178,8 @@ impl Player {
         self.replaced_runs.redo.clear();
     }
 
-    /// Replaces the end of the recording without changing the current time, unless the new end is a move by hand.
-    /// Returns the old end.
+    /// Replaces the end of the recording, and returns the old end. The current time stays, unless it is before the
+    /// edit, which couldn't be seen from there, or the new end is a move by hand.
     fn swap_tail(&mut self, tail: RecordingTail) -> RecordingTail {
         let old_horizon = self.horizon();
         let mut recording = self.recording().clone();
@@ -172,11 +189,15 @@ impl Player {
         self.follower.invalidate_from(tail.start);
         self.position = None;
         self.continue_seek();
+        if !self.is_seeking() && self.now() < tail.edited_at {
+            self.seek(SeekTarget::Time(tail.edited_at));
+        }
         self.stop_at_move(self.horizon());
         RecordingTail {
             start: tail.start,
             inputs: old_inputs,
             horizon: old_horizon,
+            edited_at: tail.edited_at,
         }
     }
 

@@ -135,6 +135,8 @@ impl Runs {
     pub fn open(&mut self, start: &Start) -> Result<Changes, CommandError> {
         self.comparison = None;
         let changes = self.first.open(start)?;
+        let actions = self.first.readers_actions(start);
+        self.first.player.make_undoable(actions.iter().copied());
         let Some(second) = &start.second else {
             return Ok(changes);
         };
@@ -147,6 +149,7 @@ impl Runs {
         };
         let introduction = start.opening.as_ref().and_then(|_| self.first.introduction().cloned());
         let comparison = self.compare_with(second);
+        comparison.second.player.make_undoable(actions);
         comparison.second.expected = start.fingerprints[1].map(|fingerprint| (start.at, fingerprint));
         comparison.is_prepared = start.opening.is_some();
         comparison.introduction = introduction;

@@ -4,6 +4,8 @@
 //! [`begin`](GuidedPlayer::begin) takes the player to the first moment to show. [`open`](GuidedPlayer::open) does both.
 //! For an embedded scene, the two are called separately, because the scene doesn't begin until it is mounted in a page.
 
+use std::collections::BTreeSet;
+use std::iter;
 use std::rc::Rc;
 
 use kvs_explain::lesson::Ending;
@@ -11,6 +13,7 @@ use kvs_lesson::playthrough::Playthrough;
 use kvs_player::{Changes, Command, CommandError, Criterion, Following, Player};
 use kvs_process::store::Catalog;
 use kvs_process::time::{Span, Time};
+use kvs_sim::Recording;
 
 use super::mode::{AnomalyState, Mode, Pace};
 use super::{Display, GuidedPlayer};
@@ -95,6 +98,20 @@ impl GuidedPlayer {
             changes = changes.and(self.warm_up()?);
         }
         Ok(changes)
+    }
+
+    /// Returns the instants at which the runs of `start` have inputs that don't belong to a scene or an opening.
+    pub(crate) fn readers_actions(&self, start: &Start) -> BTreeSet<Time> {
+        if start.scene.is_some() {
+            return BTreeSet::new();
+        }
+        let prepared_until = self.opening.as_ref().and_then(|opening| {
+            let last = opening.inputs_in(&start.recording).checked_sub(1)?;
+            Some(start.recording.inputs()[last].0.time)
+        });
+        let runs = iter::once(&start.recording).chain(&start.second);
+        let instants = runs.flat_map(Recording::inputs).map(|(at, _)| at.time);
+        instants.filter(|instant| Some(*instant) > prepared_until).collect()
     }
 
     /// Begins the scene, if there is one. Otherwise executes `commands`, which take the player to its starting moment.
