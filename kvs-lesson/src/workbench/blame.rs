@@ -165,7 +165,8 @@ impl FailingRun {
         suspects.retain(|&index| aspect.is_none_or(|aspect| aspects[index].contains(&aspect)));
 
         let last = *suspects.last()?;
-        suspects.retain(|&index| Some(steps[index].time()) >= self.stall_start());
+        let start = self.stall_start();
+        suspects.retain(|&index| Some(steps[index].time()) >= start);
         let step = most_repeated(&suspects, steps, aspect, names).unwrap_or(last);
         Some(Mistake { step, aspect })
     }

@@ -10,8 +10,8 @@ use kvs_process::status::StorageRef;
 use kvs_process::time::{Span, Time};
 use kvs_search::explore::{Counterexample, Tally, first_violation, stall_after};
 use kvs_search::moves::Play;
-use kvs_sim::Runner;
 use kvs_sim::check::Property;
+use kvs_sim::{Input, Runner};
 
 use super::steps::with_program;
 use crate::lattice_store::error_in;
@@ -62,11 +62,27 @@ impl FailingRun {
         self.counterexample.violation.property == Property::Progress
     }
 
-    /// If the failure is that the store has stopped answering, returns when the first unanswered request was sent.
+    /// If the failure is that the store has stopped answering, returns since when: from the last fault on, or from the
+    /// first of the requests that have all gone unanswered, whichever is later.
     pub(super) fn stall_start(&self) -> Option<Time> {
-        let Counterexample { evidence, at, .. } = &self.counterexample;
-        self.is_stall()
-            .then(|| evidence.first().map_or(*at, |request| request.called))
+        if !self.is_stall() {
+            return None;
+        }
+        let Counterexample {
+            evidence,
+            at,
+            recording,
+            ..
+        } = &self.counterexample;
+        let proven_from = evidence.first().map_or(*at, |request| request.called);
+
+        let runner = Runner::until(recording.clone(), proven_from);
+        let latest_first = runner.history().operations().iter().rev();
+        let unanswered = latest_first.take_while(|operation| !operation.is_answered());
+        let first_call = unanswered.last().map_or(proven_from, |operation| operation.called);
+        let mut inputs = runner.inputs().iter();
+        let last_fault = inputs.rfind(|(_, input)| !matches!(input, Input::Call { .. }));
+        Some(last_fault.map_or(first_call, |(moment, _)| moment.time.max(first_call)))
     }
 
     /// Describes the violation in a sentence or two of Markdown.

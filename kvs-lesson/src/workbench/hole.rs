@@ -84,7 +84,7 @@ impl Tester {
 
         // The reader's code has acted differently from the book's answer. That may be harmless, so report it only if no
         // real failure turns up.
-        if let Some(stall) = self.find_simple_stall() {
+        if let Some(stall) = self.find_simple_stall().or_else(|| self.stall_after_setup(own_scene)) {
             let requests = scene_requests(own_scene, &stall.recording.config);
             return Ok(FailingRun::timed(with_readable_data(&stall, &requests)).verdict(self));
         }
@@ -182,6 +182,21 @@ impl Tester {
             recording.record(Moment::default(), Input::Crash(server));
         }
         stall_after(&recording, &mut Tally::default())
+    }
+
+    /// Checks that the cluster answers requests after the setup of the scene's puzzle, with any one server down. A
+    /// search would find such a stall, too, but late in a long run.
+    fn stall_after_setup(&self, scene: &Scene) -> Option<Counterexample> {
+        let setup = SceneRun {
+            scene,
+            moves: Some(&[]),
+        };
+        let play = setup.play(&self.with_reader_code(&self.config))?;
+        self.config.server_ids().find_map(|server| {
+            let mut runner = play.runner().clone();
+            runner.act(Input::Crash(server), &mut ()).ok()?;
+            stall_after(runner.recording(), &mut Tally::default())
+        })
     }
 
     /// Compares the reader's code with the book's answer in random runs, until the `RANDOM_WORK` budget is spent.

@@ -53,3 +53,15 @@ fn second_of_two_equal_ballots_is_blamed() {
     assert_eq!(first.difference.as_ref().unwrap().own, second.difference.as_ref().unwrap().own);
     assert_eq!(page.blamed_step(), second);
 }
+
+#[test]
+fn stall_after_a_split_vote_is_shown_from_the_scenes_first_ballots() {
+    let suggestion = "if acceptor.accepted.as_ref().is_some_and(|old| proposal.entry != old.entry) { return refusal; }";
+    for code in [suggestion, "if acceptor.accepted.is_some() { return refusal; }"] {
+        let refutation = refutation_of("paxos/promise.kvs", code);
+
+        let mistake = refutation.lines().nth(1).unwrap();
+        assert!(refutation.contains("No progress") && refutation.contains("The servers start"), "{refutation}");
+        assert!(["ballot 1.", "ballot 2."].iter().any(|ballot| mistake.contains(ballot)), "{refutation}");
+    }
+}

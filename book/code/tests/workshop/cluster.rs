@@ -88,6 +88,17 @@ fn invalid_statement_is_reported_without_resetting_the_stage() {
 }
 
 #[test]
+fn stage_says_when_a_wipe_has_voided_a_claim() {
+    let text = template("primary").text;
+    let before = play(&text, LiveMode::Stage, &[]).status;
+
+    let after = enter(&text, "wipe Berlin");
+
+    assert!(!before.caption.contains("no longer checked"), "{before:?}");
+    assert!(after.caption.ends_with("only if no disk is lost, so that is no longer checked."), "{after:?}");
+}
+
+#[test]
 fn endless_loop_stops_the_stage() {
     let text = template("store").text.replace("let response", "while true {} let response");
 

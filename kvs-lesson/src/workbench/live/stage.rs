@@ -14,6 +14,7 @@ use kvs_process::message::Call;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_search::explore::{Counterexample, RunCheck};
+use kvs_sim::check::Judge;
 use kvs_sim::{Recording, Runner};
 
 use super::{FrameRequest, LiveAction, LiveFrame, LiveStatus, SEED, lattice_updates};
@@ -135,14 +136,30 @@ impl LiveStage {
 
     fn caption(&self) -> String {
         // The report of a failure has its own words, but they don't say what the last move has done.
-        let is_told = self.failure.is_none() || self.player.position().is_some();
-        let Some(narration) = self.player.narration().filter(|_| is_told) else {
+        if self.failure.is_some() && self.player.position().is_none() {
             return String::new();
-        };
-        match narration.insight() {
-            Some((insight, _)) => format!("{narration} {insight}"),
-            None => narration.to_string(),
         }
+        let mut sentences = Vec::new();
+        if let Some(narration) = self.player.narration() {
+            sentences.push(narration.to_string());
+            sentences.extend(narration.insight().map(|(insight, _)| insight.into()));
+        }
+        sentences.extend(self.voided_claim());
+        sentences.join(" ")
+    }
+
+    /// Says that a fault has voided one of the store's claims, which would otherwise seem to hold.
+    fn voided_claim(&self) -> Option<String> {
+        let config = self.player.config();
+        let faults = Judge::new(config).faults(&self.player.checked_run()?);
+        config.claims().iter().find_map(|claim| {
+            let fault = claim.ended_by.intersection(&faults).next()?;
+            let guarantee = claim.guarantee.term();
+            let condition = fault.condition();
+            Some(format!(
+                "The store claims {guarantee} only if {condition}, so that is no longer checked."
+            ))
+        })
     }
 
     /// Returns the scene's options for the stage, or default buttons for a standalone file.
