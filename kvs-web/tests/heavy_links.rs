@@ -7,9 +7,10 @@ use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
 use kvs_sim::schedule::Statement;
 use kvs_web::model::compare::{Runs, Side};
-use kvs_web::model::guide::{GuidedPlayer, OPENING_WORK};
+use kvs_web::model::guide::GuidedPlayer;
 use kvs_web::model::route::PageRoute;
 use kvs_web::model::scene_draft::SceneDraft;
+use kvs_web::model::zoo::opening::OPENING_WORK;
 
 use crate::library;
 use crate::long_links::run_with_inputs;

@@ -12,7 +12,7 @@ use std::task::Poll;
 use std::time::Duration;
 
 use kvs_process::data::fail;
-use kvs_process::store::guard::catch_first;
+use kvs_process::store::guard::{catch_first, resume};
 use tokio::runtime::{Builder, Handle, Runtime};
 use tokio::sync::Notify;
 use tokio::{task, time};
@@ -94,7 +94,7 @@ impl SteppedRuntime {
         };
 
         if let Err(panic) = catch_first(|| self.runtime.block_on(step)) {
-            fail(panic.to_string());
+            resume(panic, "");
         }
         if self.has_started_thread.load(Ordering::Relaxed) {
             fail("it uses `spawn_blocking` or `tokio::fs`, whose threads can't be simulated".into());

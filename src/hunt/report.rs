@@ -164,7 +164,7 @@ fn reason_with_names(report: &Report) -> String {
     let reason = reason(&report.counterexample);
     // Leave a message from the user's code unchanged, because a word in it that looks like a node ID may really be
     // data.
-    let is_from_user = report.counterexample.violation.is_user_written;
+    let is_from_user = report.counterexample.violation.is_user_written();
     match &report.story {
         Some(story) if !is_from_user => story.with_names(&reason),
         _ => reason,

@@ -11,7 +11,7 @@ use kvs_core::catalog::parts::ValueKind;
 use kvs_process::data::{encode, fail};
 use kvs_process::model::{KVSOperation as Op, KVSResponse, Key, MachineState, Value, takes_operations};
 use kvs_process::store::InitialState;
-use kvs_process::store::guard::catch;
+use kvs_process::store::guard::{catch, resume};
 use serde::{Deserialize, Serialize};
 
 use super::{StateMachine, random_request, set_specification};
@@ -79,7 +79,12 @@ impl<M: StateMachine> StateMachine for PerKey<M> {
     }
 
     fn describe(&self, key: &Key) -> Option<String> {
-        Some(format!("{key} = {:?}", self.0.get(key)?))
+        let state = self.0.get(key)?;
+        // A state machine without keys has its state under the empty key, which isn't worth showing.
+        if key.as_str().is_empty() {
+            return Some(format!("{state:?}"));
+        }
+        Some(format!("{key} = {state:?}"))
     }
 
     fn retain_keys(&mut self, keeps: &dyn Fn(&Key) -> bool) {
@@ -122,7 +127,7 @@ fn apply_twice<M: StateMachine>(before: &M, command: &M::Command) -> (M, M::Resp
     let mut second: M = decode(&to_bytes(before));
 
     let (first_response, second_response) = catch(|| (first.apply_command(command), second.apply_command(command)))
-        .unwrap_or_else(|panic| fail(format!("{panic}\n  state:   {before:?}\n  command: {command:?}")));
+        .unwrap_or_else(|panic| resume(panic, &format!("\n  state:   {before:?}\n  command: {command:?}")));
     if first != second || first_response != second_response {
         fail(format!(
             "the state machine is not deterministic: does it read a clock, a random number or the order of a \

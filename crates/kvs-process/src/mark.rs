@@ -9,3 +9,10 @@ use serde::Serialize;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(transparent)]
 pub struct Mark(pub &'static str);
+
+impl Mark {
+    /// Returns the text without its reason: "ignores the vote".
+    pub fn decision(self) -> &'static str {
+        self.0.split_once(", because ").map_or(self.0, |(decision, _)| decision)
+    }
+}

@@ -59,30 +59,28 @@ const ESCAPED: &AsciiSet = &CONTROLS
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ShareError {
     /// The link, or what it unpacks to, is too long.
-    #[error("This link is too long. Here is a new run instead.")]
+    #[error("This link is too long")]
     TooLong,
     /// A part is missing, or the checksum doesn't match.
-    #[error("This link is damaged: a part of it is missing or changed. Here is a new run instead.")]
+    #[error("This link is damaged: a part of it is missing or changed")]
     Damaged,
     /// The link has a later version of the format.
-    #[error("This link was made by a later version of the playground. Here is a new run instead.")]
+    #[error("This link was made by a later version of the playground")]
     LaterVersion,
     /// The store is unknown.
-    #[error("This link names an unknown store ({0}). Here is a new run instead.")]
+    #[error("This link names an unknown store ({0})")]
     UnknownStore(String),
     /// An option is invalid.
-    #[error("This link has an invalid option: {0}. Here is a new run instead.")]
+    #[error("This link has an invalid option: {0}")]
     Option(#[from] OptionError),
     /// The seed or the time is invalid.
-    #[error("The part `{0}` of this link is invalid. Here is a new run instead.")]
+    #[error("The part `{0}` of this link is invalid")]
     BadPart(&'static str),
     /// The run exceeds a limit.
-    #[error("The run in this link is too long: {0}. Here is a new run instead.")]
+    #[error("The run in this link is too long: {0}")]
     Oversize(#[from] Oversize),
     /// An input uses a node or message that doesn't exist.
-    #[error(
-        "This link can't be replayed: step {0} uses a node or message that doesn't exist. Here is a new run instead."
-    )]
+    #[error("This link can't be replayed: step {0} uses a node or message that doesn't exist")]
     BadInput(usize),
 }
 

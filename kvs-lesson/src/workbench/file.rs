@@ -47,7 +47,7 @@ impl Tester {
             Err(LabFailure::Run(mut counterexample)) => {
                 // A script's messages call the servers S1, S2 and so on. Use the names that the picture shows.
                 let violation = &mut counterexample.violation;
-                if !violation.is_user_written {
+                if !violation.is_user_written() {
                     violation.what = Names::new(&counterexample.recording.config).replace_standard(&violation.what);
                 }
                 Ok(TaskReply::Tested(FailingRun::timed(*counterexample).verdict(self)))

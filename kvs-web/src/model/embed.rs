@@ -62,7 +62,7 @@ pub enum EmbedError {
     #[error(transparent)]
     Option(#[from] OptionError),
     /// The link in `run` is invalid.
-    #[error("{}", describe_link_error(.0))]
+    #[error("{0}")]
     Run(#[from] ShareError),
     /// The schedule has a syntax error.
     #[error("the schedule has an error: {0}")]
@@ -94,17 +94,6 @@ impl EmbedError {
             found: shorten(found),
         }
     }
-}
-
-/// Formats the error for an invalid link in the `run` attribute. Cuts off the part of the message that says "Here is a
-/// new run", because an embedded element doesn't fall back to a new run.
-fn describe_link_error(error: &ShareError) -> String {
-    let message = error.to_string();
-    message
-        .split(". Here is a new run")
-        .next()
-        .unwrap_or_default()
-        .to_owned()
 }
 
 impl Start {

@@ -38,7 +38,7 @@ pub enum PageRoute {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RouteError {
     /// The link to a run is invalid.
-    #[error(transparent)]
+    #[error("{0}. Here is a new run instead.")]
     Run(#[from] ShareError),
     /// The schedule in the link can't be run.
     #[error("This scene can't be shown: {0}. Here is a new run instead.")]

@@ -123,21 +123,35 @@ pub enum Phenomenon {
 }
 
 impl Phenomenon {
-    /// Returns the common name of the anomaly. Some names include Adya's label, as in "dirty write (G0)".
-    pub fn title(self) -> &'static str {
+    /// Returns the [name](Self::name), with Adya's code if there is one: `write skew (G2)`.
+    pub fn title(self) -> String {
+        let code = match self {
+            Self::DirtyWrite => "G0",
+            Self::AbortedRead => "G1a",
+            Self::IntermediateRead => "G1b",
+            Self::CircularFlow => "G1c",
+            Self::ReadSkew => "G-single",
+            Self::WriteSkew => "G2",
+            _ => return self.name().into(),
+        };
+        format!("{} ({code})", self.name())
+    }
+
+    /// Returns the common name, such as `write skew`.
+    pub fn name(self) -> &'static str {
         match self {
             Self::Invented => "invented value",
             Self::OwnWriteMissed => "missed own write",
             Self::Disordered => "contradicting orders",
             Self::Garbled => "garbled list",
-            Self::DirtyWrite => "dirty write (G0)",
-            Self::AbortedRead => "aborted read (G1a)",
-            Self::IntermediateRead => "intermediate read (G1b)",
-            Self::CircularFlow => "circular information flow (G1c)",
+            Self::DirtyWrite => "dirty write",
+            Self::AbortedRead => "aborted read",
+            Self::IntermediateRead => "intermediate read",
+            Self::CircularFlow => "circular information flow",
             Self::LostUpdate => "lost update",
-            Self::ReadSkew => "read skew (G-single)",
+            Self::ReadSkew => "read skew",
             Self::LongFork => "long fork",
-            Self::WriteSkew => "write skew (G2)",
+            Self::WriteSkew => "write skew",
             Self::StaleRead => "stale read",
             Self::WrongOrder => "real-time violation",
             Self::NoOrder => "no order explains all replies",

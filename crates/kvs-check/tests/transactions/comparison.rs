@@ -200,7 +200,7 @@ struct Coverage {
 
 impl Coverage {
     fn record(&mut self, findings: &IsolationFindings) {
-        let titles = findings.anomalies.iter().map(|anomaly| anomaly.kind.title());
+        let titles = findings.anomalies.iter().map(|anomaly| anomaly.kind.name());
         self.anomalies.extend(titles);
 
         let broken = findings.levels.iter().filter(|(_, verdict)| verdict.is_broken());

@@ -30,9 +30,15 @@ pub(super) struct FaultSpan<'a> {
 }
 
 impl FaultSpan<'_> {
-    /// Returns the first word of the description, for places where the whole doesn't fit.
-    pub(super) fn first_word(&self) -> &str {
-        self.description.split([' ', ',', ':']).next().unwrap_or_default()
+    /// Returns one word for the fault, for places where the description doesn't fit.
+    pub(super) fn one_word(&self) -> &'static str {
+        match self.cause {
+            Input::Cut(_) => "cut",
+            Input::Pause(_) => "paused",
+            Input::Slow { .. } => "slow",
+            Input::Clock { .. } => "clock",
+            _ => "crashed",
+        }
     }
 
     pub(super) fn is_crash(&self) -> bool {

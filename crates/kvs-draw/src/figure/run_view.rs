@@ -100,7 +100,6 @@ impl<'a> RunView<'a> {
 
     /// Returns the color of the client that last wrote this value. A write that was refused doesn't count.
     pub(super) fn hue_of_value(self, key: &str, value: &str) -> Hue {
-        let value = without_version(value);
         self.player
             .history()
             .latest(self.world.now())
@@ -144,15 +143,6 @@ impl<'a> RunView<'a> {
         let unreachable = peers.iter().filter(|peer| self.world.is_cut(node, **peer)).count();
         let is_cut_off = unreachable > 0 && unreachable * 2 >= peers.len();
         is_cut_off.then_some("cut off")
-    }
-}
-
-/// Strips the version from a formatted value, so that `red v3` becomes `red`.
-fn without_version(value: &str) -> &str {
-    match value.rsplit_once(" v") {
-        // Don't mistake the end of a quoted value, such as `"draft v2"`, for a version.
-        Some((plain, version)) if version.starts_with(char::is_numeric) && !version.ends_with('"') => plain,
-        _ => value,
     }
 }
 

@@ -143,12 +143,13 @@ impl Speaker<'_> {
         let anomaly = self.view.player.anomaly().filter(|anomaly| anomaly.subject == number);
         Some(match anomaly.map(|anomaly| anomaly.kind) {
             Some(AnomalyKind::LostWrite) => Speech::bad(format!("{request} confirmed, but lost")),
+            // A check mark would suggest that all is well.
+            Some(AnomalyKind::WrongAnswer) if speech.class == Class::Good => {
+                Speech::bad(format!("{request} went through"))
+            }
             // A reply with several values counts as an anomaly, because a single server would never give it. Don't mark
             // it as bad, though: stores that keep concurrent values do so on purpose.
-            Some(AnomalyKind::WrongAnswer) if !has_siblings(&ended.outcome) => {
-                // Replace the check mark, because it would suggest that all is well.
-                Speech::bad(speech.words.replace(" ✓", " went through"))
-            }
+            Some(AnomalyKind::WrongAnswer) if !has_siblings(&ended.outcome) => Speech::bad(speech.words),
             _ => speech,
         })
     }

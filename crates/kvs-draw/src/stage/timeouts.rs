@@ -1,5 +1,6 @@
 //! Draws the buttons with which a reader who is the network makes a timer expire.
 
+use kvs_process::message::Label;
 use kvs_sim::Timeout;
 
 use super::frame::Frame;
@@ -57,7 +58,7 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
 
 /// Returns `Time out`, or else the name of the timer as words, such as `Anti entropy`.
 fn label(timeout: &Timeout) -> String {
-    if timeout.detects_failure || timeout.timer == "Timer" {
+    if timeout.detects_failure || timeout.timer == Label::UNNAMED_TIMER {
         return "Time out".into();
     }
     let mut words = String::new();

@@ -6,6 +6,7 @@
 mod obstacle;
 mod recorder;
 mod server;
+mod shown;
 mod when;
 
 use alloc::sync::Arc;
@@ -25,8 +26,9 @@ use kvs_sim::{Fate, Input};
 pub use self::obstacle::{Absence, Obstacle, Shortfall};
 pub(crate) use self::obstacle::{successor_of, waits_of};
 pub(crate) use self::recorder::{Recorder, WORK_MAX};
-pub use self::server::contents;
-pub(crate) use self::server::{Change, HELD_BACK, Item, LogChange, LogVerb, ServerState};
+pub(crate) use self::server::{Change, LogChange, LogVerb, ServerState};
+pub use self::shown::contents;
+pub(crate) use self::shown::{Content, Item, Shown};
 pub use self::when::When;
 
 /// Everything that happens in a stretch of a run.

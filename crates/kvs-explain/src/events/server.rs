@@ -1,19 +1,17 @@
 //! Finds out how a step has changed a server, by comparing what the server shows before and after it.
 
-use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::model::Key;
-use kvs_process::process::{NodeId, Server, fields};
-use kvs_process::status::{EntryState, FieldValue, LogEntry, Need, ServerRole, StatusSnapshot, StorageRef, Term, Wait};
+use kvs_process::process::NodeId;
+use kvs_process::status::{EntryState, LogEntry, Need, ServerRole, StatusSnapshot, Term, Wait};
 use kvs_process::store::{ClusterConfig, Names, Node};
-use kvs_sim::words::field_words;
 use kvs_sim::world::World;
+
+use super::shown::{Item, Shown, changed_items, shown_fields, shown_keys};
 
 /// Once a server has more keys than this, its values are no longer compared, because that takes too long.
 const KEYS_MAX: usize = 100;
-/// Follows a value that a server has, but hides from readers.
-pub(crate) const HELD_BACK: &str = " (held back)";
 
 /// A copy of what a server shows of itself.
 pub(crate) struct ServerState {
@@ -21,8 +19,8 @@ pub(crate) struct ServerState {
     pub status: Option<StatusSnapshot>,
     pub has_log: bool,
     /// The stored values. They aren't kept for a server with a log, whose log says the same, or with too many keys.
-    pub values: Option<Vec<String>>,
-    pub fields: Vec<String>,
+    pub values: Option<Vec<Shown>>,
+    pub fields: Vec<Shown>,
     pub waits: Vec<Wait>,
     tombstones: Vec<Key>,
     /// Whether the positions in the log mean the same at all servers.
@@ -68,13 +66,6 @@ pub(crate) enum LogVerb {
     Execute,
 }
 
-/// A key or a field that has changed. Both sides are whole lines, such as `x = 1` or `votes: 2`.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Item {
-    pub old: Option<String>,
-    pub new: Option<String>,
-}
-
 impl Change {
     pub(crate) fn is_about_role(&self) -> bool {
         matches!(
@@ -85,12 +76,6 @@ impl Change {
 
     pub(crate) fn is_election(&self) -> bool {
         matches!(self, Self::Elected(..))
-    }
-}
-
-impl Item {
-    pub(crate) fn name(&self) -> &str {
-        self.new.as_deref().or(self.old.as_deref()).map_or("", name_of)
     }
 }
 
@@ -128,13 +113,10 @@ impl ServerState {
         self.tombstones = status.tombstones.iter().copied().cloned().collect();
         self.status = status.snapshot();
         self.waits = server.waits(self.id);
-        self.fields = field_lines(server, config, names);
+        self.fields = shown_fields(server, config, names);
         if !self.has_log && before.values.is_some() {
-            let mut lines = value_lines(server);
-            if let Some(leaving) = server.status().shards.and_then(|shards| shards.leaving) {
-                lines.extend(leaving.lines().into_iter().map(|line| line + " (to be handed over)"));
-            }
-            self.values = Some(lines).filter(|lines| lines.len() <= KEYS_MAX);
+            let keys = shown_keys(server);
+            self.values = (keys.len() <= KEYS_MAX).then_some(keys);
         }
         before
     }
@@ -163,9 +145,9 @@ impl ServerState {
         let mut fields = changed_items(&before.fields, &self.fields);
         fields.retain(|field| match &field.new {
             // A field that mentions a changed key would tell that change a second time.
-            Some(line) => !data
+            Some(shown) => !data
                 .iter()
-                .any(|change| matches!(change, Change::Value(value) if mentions(line, value.name()))),
+                .any(|change| matches!(change, Change::Value(value) if shown.mentions(value.name()))),
             // Servers routinely clear fields such as their vote. That matters if a crash has done it.
             None => is_boot || (!self.has_log && data.is_empty()),
         });
@@ -197,7 +179,7 @@ impl ServerState {
             changes.push(Change::TombstoneAdded(key.clone()));
         }
         for key in &before.tombstones {
-            let is_overwritten = new.iter().any(|line| name_of(line) == key.as_str());
+            let is_overwritten = new.iter().any(|shown| shown.name == key.as_str());
             if !self.tombstones.contains(key) && !is_overwritten {
                 changes.push(Change::TombstoneDropped(key.clone()));
             }
@@ -207,7 +189,7 @@ impl ServerState {
 
     fn role_changes(&self, before: &Self, is_boot: bool) -> Vec<Change> {
         let Some(role) = self.role() else { return Vec::new() };
-        let later_term = self.term().filter(|_| self.term() > before.term());
+        let later_term = self.term().filter(|term| Some(*term) > before.term());
 
         let mut changes = Vec::new();
         if let Some(term) = self.term()
@@ -286,111 +268,4 @@ impl ServerState {
             .find(|wait| wait.need == Need::Answers(wait.answered.len() + 1) && wait.missing().contains(&sender))
             .cloned()
     }
-}
-
-/// Returns the data of a server, with one line per key or field. Returns no lines while the server is down.
-pub fn contents(world: &World, node: NodeId) -> Vec<String> {
-    match &**world.node(node) {
-        Node::Server(server) if world.is_up(node) && server.has_storage() => plain_lines(server),
-        Node::Server(server) if world.is_up(node) => fields(server),
-        _ => Vec::new(),
-    }
-}
-
-fn plain_lines(server: &Server) -> Vec<String> {
-    // A state machine without keys lists its state under the empty key, which isn't worth showing.
-    server
-        .lines()
-        .iter()
-        .map(|line| line.trim_start_matches("\"\" = ").into())
-        .collect()
-}
-
-/// Returns a server's values, each with the timestamp or version that resolves its conflicts.
-fn value_lines(server: &Server) -> Vec<String> {
-    let mut lines = plain_lines(server);
-    let siblings = server.siblings().unwrap_or_default();
-    for line in &mut lines {
-        let of_key = siblings.iter().filter(|(key, _)| key.as_str() == name_of(line));
-        let values: Vec<&str> = of_key.map(|(_, value)| value.as_str()).collect();
-        if values.len() > 1 {
-            *line = format!("{} = {{{}}}", name_of(line), values.join(", "));
-        }
-    }
-
-    let StorageRef::Lattice(lattices) = server.storage() else {
-        return lines;
-    };
-
-    for (key, stored) in lattices.iter().take(KEYS_MAX) {
-        let Some(line) = lines.iter_mut().find(|line| name_of(line) == key.as_str()) else {
-            continue;
-        };
-        if let Some(timestamp) = stored.timestamp() {
-            *line += &format!(" (timestamp {timestamp})");
-        } else if let Some(version) = stored.version() {
-            *line += &format!(" v{}", version.lamport);
-        }
-        if server.held_back(key).is_some() {
-            *line += HELD_BACK;
-        }
-    }
-    lines
-}
-
-/// Returns the fields of a server's status or, as a last resort, the `Debug` fields of a user's process.
-fn field_lines(server: &Server, config: &ClusterConfig, names: &Names) -> Vec<String> {
-    let has_log = server.status().log.is_some();
-    let stated = server.status().into_fields();
-
-    // `Debug` text only means something to the author of the code, who runs it with a guard against panics.
-    let is_users = config.custom.guard.is_some() && server.hides_values();
-    if is_users && stated.is_empty() && !has_log && server.state().is_some() {
-        return fields(server);
-    }
-
-    let mut lines = Vec::new();
-    for field in stated {
-        match field.value {
-            // The log already has the entry.
-            None | Some(FieldValue::Entry(_)) => {}
-            Some(value) => lines.push(format!("{}: {}", field.name, field_words(&value, names))),
-        }
-    }
-    lines
-}
-
-fn changed_items(old: &[String], new: &[String]) -> Vec<Item> {
-    if old == new {
-        return Vec::new();
-    }
-    let namesake = |line: &str, lines: &[String]| lines.iter().find(|other| name_of(other) == name_of(line)).cloned();
-
-    let mut items = Vec::new();
-    for line in new.iter().filter(|line| !old.contains(line)) {
-        items.push(Item {
-            old: namesake(line, old),
-            new: Some(line.clone()),
-        });
-    }
-    for line in old.iter().filter(|line| namesake(line, new).is_none()) {
-        items.push(Item {
-            old: Some(line.clone()),
-            new: None,
-        });
-    }
-    items
-}
-
-fn mentions(line: &str, key: &str) -> bool {
-    !key.is_empty()
-        && line
-            .split(|character: char| !character.is_alphanumeric())
-            .any(|word| word == key)
-}
-
-/// Returns `x` for the line `x = 1`, `votes` for `votes: 2`, and the empty string for a line without a name.
-fn name_of(line: &str) -> &str {
-    let end = [" = ", ": "].iter().filter_map(|separator| line.find(separator)).min();
-    &line[..end.unwrap_or(0)]
 }

@@ -5,11 +5,11 @@ use alloc::vec::Vec;
 
 use kvs_process::process::{NodeId, part_not_in};
 use kvs_process::replication::LogCommand;
-use kvs_process::status::{EntryState, LogEntry, ServerRole, StatusSnapshot, Term};
+use kvs_process::status::{Ballot, EntryState, FieldValue, LogEntry, ServerRole, StatusSnapshot, Term};
 use kvs_process::store::Names;
 use kvs_sim::words::{list, term_words};
 
-use crate::events::{Change, HELD_BACK, Item, LogChange, LogVerb, ServerState};
+use crate::events::{Change, Content, Item, LogChange, LogVerb, ServerState, Shown};
 
 /// The most entries or values that a clause lists. Any others are only counted.
 const LISTED_MAX: usize = 4;
@@ -20,13 +20,7 @@ const LINE_LENGTH_MAX: usize = 120;
 /// The most entries in the summary of a log.
 const SUMMARY_ENTRIES_MAX: usize = 6;
 
-/// The fields that all consensus protocols name alike, each with the verb that sets it, and the noun for its value.
-const VOTE_FIELDS: [(&str, &str, &str); 2] = [
-    ("voted for", "votes for", "its vote for"),
-    ("promised", "promises ballot", "its promise for ballot"),
-];
-
-pub(crate) fn clauses(changes: &[Change], server: &str, names: &Names) -> Vec<String> {
+pub(crate) fn clauses(changes: &[Change], server: NodeId, names: &Names) -> Vec<String> {
     let mut clauses = Vec::new();
     let mut data = DataChanges::default();
     let mut stored: &[LogEntry] = &[];
@@ -49,23 +43,19 @@ pub(crate) fn clauses(changes: &[Change], server: &str, names: &Names) -> Vec<St
             Change::TombstoneDropped(key) => clauses.push(format!("drops its tombstone for `{key}`")),
             Change::TombstoneAdded(key) => clauses.push(format!("stores a tombstone for `{key}`")),
             Change::Compacted(index) => clauses.push(format!("now has a snapshot up to entry {index}")),
-            Change::Field(item) if let Some(clause) = vote_clause(item, server) => clauses.push(clause),
+            Change::Field(item) if let Some(clause) = vote_clause(item, server, names) => clauses.push(clause),
             Change::Value(Item { old, new: Some(new) }) if old.as_ref() == Some(new) => {
-                clauses.push(format!("still has `{new}`"));
+                clauses.push(format!("still has `{}`", new.line));
             }
-            Change::Field(
-                item @ Item {
-                    old: Some(_),
-                    new: Some(new),
-                },
-            ) if matches!(&new[item.name().len()..], ": []" | ": {}") => {
-                clauses.push(format!("empties `{}`", item.name()));
-            }
+            Change::Field(Item {
+                old: Some(_),
+                new: Some(new),
+            }) if new.is_empty_collection() => clauses.push(format!("empties `{}`", new.name)),
             Change::Value(Item {
                 old: Some(old),
                 new: Some(new),
-            }) if old.ends_with(HELD_BACK) && !new.ends_with(HELD_BACK) => {
-                clauses.push(format!("now shows `{new}` to readers"));
+            }) if old.is_held_back() && !new.is_held_back() => {
+                clauses.push(format!("now shows `{}` to readers", new.line));
             }
             Change::Value(item) | Change::Field(item) => data.add(item),
         }
@@ -89,29 +79,43 @@ pub(crate) fn replaced(server: NodeId, role: ServerRole, successor: NodeId, name
     )
 }
 
-/// Refers to a field such as `voted for: Lima` as `its vote for Lima`. Returns `None` for any other field.
-pub(crate) fn vote_noun(field: &str) -> Option<String> {
-    let (name, value) = field.split_once(": ")?;
-    let (.., noun) = VOTE_FIELDS.iter().find(|(field, ..)| *field == name)?;
-    is_name_or_ballot(value).then(|| format!("{noun} {value}"))
+/// A field that all consensus protocols name alike.
+pub(super) enum Vote {
+    For(NodeId),
+    Promise(Ballot),
 }
 
-/// Checks the value of a vote's field. A user's own field of that name may hold anything.
-fn is_name_or_ballot(value: &str) -> bool {
-    let is_plain = |character: char| character.is_alphanumeric() || character == '.';
-    value.chars().all(is_plain) && !["None", "true", "false"].contains(&value)
-}
-
-fn vote_clause(item: &Item, server: &str) -> Option<String> {
-    let (name, value) = item.new.as_ref().or(item.old.as_ref())?.split_once(": ")?;
-    let (_, verb, _) = VOTE_FIELDS.iter().find(|(field, ..)| *field == name)?;
-    if !is_name_or_ballot(value) {
-        return None;
+impl Vote {
+    pub(super) fn in_field(field: &Shown) -> Option<Self> {
+        match (&*field.name, &field.content) {
+            ("voted for", Content::Field(FieldValue::Server(candidate))) => Some(Self::For(*candidate)),
+            ("promised", Content::Field(FieldValue::Term(Term::Ballot(ballot)))) => Some(Self::Promise(*ballot)),
+            _ => None,
+        }
     }
-    let value = if value == server { "itself" } else { value };
-    Some(match item.new {
-        Some(_) => format!("{verb} {value}"),
-        None => format!("has forgotten that it {name} {value}"),
+
+    pub(super) fn noun(&self, names: &Names) -> String {
+        match self {
+            Self::For(candidate) => format!("its vote for {}", names.name(*candidate)),
+            Self::Promise(ballot) => format!("its promise for ballot {ballot}"),
+        }
+    }
+}
+
+fn vote_clause(item: &Item, server: NodeId, names: &Names) -> Option<String> {
+    let name_of = |candidate| {
+        if candidate == server {
+            "itself"
+        } else {
+            names.name(candidate)
+        }
+    };
+    let is_lost = item.new.is_none();
+    Some(match Vote::in_field(item.new.as_ref().or(item.old.as_ref())?)? {
+        Vote::For(candidate) if is_lost => format!("has forgotten that it voted for {}", name_of(candidate)),
+        Vote::For(candidate) => format!("votes for {}", name_of(candidate)),
+        Vote::Promise(ballot) if is_lost => format!("has forgotten that it promised {ballot}"),
+        Vote::Promise(ballot) => format!("promises ballot {ballot}"),
     })
 }
 
@@ -124,7 +128,8 @@ struct DataChanges {
 
 impl DataChanges {
     fn add(&mut self, item: &Item) {
-        let (quotes, line, age) = match (&item.old, &item.new) {
+        let [old, new] = [&item.old, &item.new].map(|shown| shown.as_ref().map(|shown| &shown.line));
+        let (quotes, line, age) = match (old, new) {
             (Some(old), Some(new)) if new.len() > WHOLE_FIELD_MAX => {
                 match (part_not_in(new, old), part_not_in(old, new)) {
                     (None, Some(removed)) => (&mut self.lost, removed, "its old"),
@@ -226,10 +231,10 @@ pub(crate) fn summary(server: &ServerState) -> String {
     }
     if !server.has_log {
         match &server.values {
-            Some(values) => parts.extend_from_slice(values),
+            Some(values) => parts.extend(values.iter().map(|key| key.line.clone())),
             None => parts.push("too many keys to list".into()),
         }
-        parts.extend_from_slice(&server.fields);
+        parts.extend(server.fields.iter().map(|field| field.line.clone()));
     }
     if parts.is_empty() {
         "nothing".into()

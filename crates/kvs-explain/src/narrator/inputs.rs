@@ -4,6 +4,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::disk::FileDamage;
+use kvs_process::message::Label;
 use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
 use kvs_process::store::{LinkOptions, Names};
@@ -23,8 +24,7 @@ pub(crate) fn describe(input: &Input, message: Option<&Transmission>, names: &Na
 /// Describes one of the messages that match a pattern, without an article: `Rumor message from R1 to R2`.
 pub fn describe_pattern(Pattern { kind, from, to }: &Pattern, names: &Names) -> String {
     let mut text = match kind.as_deref() {
-        // Leave out a kind that is called "Message", to avoid the phrase "Message message".
-        Some(kind) if kind != "Message" => format!("{kind} message"),
+        Some(kind) if kind != Label::UNNAMED_MESSAGE => format!("{kind} message"),
         _ => "message".into(),
     };
     if let Some(from) = from {

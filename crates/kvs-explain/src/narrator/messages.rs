@@ -2,12 +2,13 @@
 
 use alloc::string::{String, ToString};
 
-use kvs_process::message::{Message, Timer};
+use kvs_process::message::{Label, Message, Timer};
 use kvs_process::model::{KVSResponse, KVStoreError, Outcome};
 use kvs_process::store::Names;
 use kvs_process::store::invariant::LossReason;
 use kvs_sim::words::term_words;
 
+use super::paragraph::Clause;
 use crate::events::{ClientReport, Lateness};
 
 pub(super) const SYNCS: &str = "finishes writing to its disk";
@@ -72,14 +73,14 @@ pub(super) fn loss(why: LossReason, count: usize) -> &'static str {
     }
 }
 
-pub(super) fn timer(timer: &Timer) -> String {
+pub(super) fn timer(timer: &Timer) -> Clause {
     let label = timer.label();
     if label.is_action {
-        label.to_string()
-    } else if label.kind == "Timer" {
-        "'s timer fires".into()
+        Clause::Own(label.to_string())
+    } else if label.kind == Label::UNNAMED_TIMER {
+        Clause::Possessive("timer fires".into())
     } else {
-        format!("'s `{}` timer fires", label.kind)
+        Clause::Possessive(format!("`{}` timer fires", label.kind))
     }
 }
 

@@ -136,7 +136,7 @@ impl<'a> Narrator<'a> {
         self.add_reports(step, text);
         self.add_sends(excerpt, text);
         if step.has_panicked {
-            text.clause(step.node, "fails".into());
+            text.clause(step.node, "fails");
         }
     }
 
@@ -158,7 +158,7 @@ impl<'a> Narrator<'a> {
             Trigger::Timer(timer) if step.is_action && !timer.label().is_action => {
                 format!("takes the action {}", timer.name())
             }
-            Trigger::Timer(timer) if is_server => messages::timer(timer),
+            Trigger::Timer(timer) if is_server => return text.clause(step.node, messages::timer(timer)),
             Trigger::Timer(_) if step.sent.iter().any(|sent| self.log.messages[*sent].is_retry) => {
                 "is still waiting".into()
             }
@@ -194,17 +194,17 @@ impl<'a> Narrator<'a> {
         let (roles, others): (Vec<_>, Vec<_>) = changes.iter().cloned().partition(Change::is_about_role);
         let mut marks = marks.into_iter();
         if let Some(first) = marks.next() {
-            text.clause(step.node, first.0.into());
+            text.clause(step.node, first.0);
         }
         self.add_changes(step.node, &roles, text);
         for mark in marks {
-            text.clause(step.node, mark.0.into());
+            text.clause(step.node, mark.0);
         }
         self.add_changes(step.node, &others, text);
     }
 
     pub(crate) fn add_changes(&self, node: NodeId, changes: &[Change], text: &mut Paragraph<'_>) {
-        for clause in changes::clauses(changes, self.name(node), self.names()) {
+        for clause in changes::clauses(changes, node, self.names()) {
             text.clause(node, clause);
         }
     }

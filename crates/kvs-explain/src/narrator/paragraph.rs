@@ -14,6 +14,35 @@ const CLAUSES_MAX: usize = 3;
 /// A clause begins a new sentence if it would give the current one more words than this.
 const WORDS_MAX: usize = 20;
 
+/// The words that follow the name of a node.
+pub(crate) enum Clause {
+    /// The node is the subject: "restarts".
+    Own(String),
+    /// The subject belongs to the node: "timer fires".
+    Possessive(String),
+}
+
+impl From<String> for Clause {
+    fn from(words: String) -> Self {
+        Self::Own(words)
+    }
+}
+
+impl From<&str> for Clause {
+    fn from(words: &str) -> Self {
+        Self::Own(words.into())
+    }
+}
+
+impl Clause {
+    pub(super) fn after(&self, name: &str) -> String {
+        match self {
+            Self::Own(words) => format!("{name} {words}"),
+            Self::Possessive(words) => format!("{name}'s {words}"),
+        }
+    }
+}
+
 /// A few sentences under construction.
 pub(crate) struct Paragraph<'a> {
     naming: &'a Naming,
@@ -37,11 +66,15 @@ impl<'a> Paragraph<'a> {
     }
 
     /// Says that `node` does something, in the current sentence if that is about the same node and has room.
-    pub(crate) fn clause(&mut self, node: NodeId, clause: String) {
-        let is_possessive = clause.starts_with('\'');
+    pub(crate) fn clause(&mut self, node: NodeId, clause: impl Into<Clause>) {
+        let clause = clause.into();
+        let is_possessive = matches!(clause, Clause::Possessive(_));
         let has_same_subject = self.subject == Some(node) && !is_possessive;
-        if has_same_subject && self.has_room_for(&clause) {
-            self.clauses.push(clause);
+        if let Clause::Own(words) = &clause
+            && has_same_subject
+            && self.has_room_for(words)
+        {
+            self.clauses.push(words.clone());
             return;
         }
 
@@ -53,7 +86,7 @@ impl<'a> Paragraph<'a> {
             self.naming.names().name(node)
         };
         self.end_sentence();
-        self.clauses.push(with_subject(subject, &clause));
+        self.clauses.push(clause.after(subject));
         self.subject = (!is_possessive).then_some(node);
     }
 
@@ -106,12 +139,6 @@ pub(crate) fn join(sentences: impl IntoIterator<Item = impl AsRef<str>>) -> Stri
     let mut texts: Vec<&str> = sentences.iter().map(|sentence| sentence.as_ref().trim()).collect();
     texts.retain(|text| !text.is_empty());
     texts.join(" ")
-}
-
-/// Puts a name before a clause, which may begin with a possessive: "'s timer fires".
-pub(super) fn with_subject(name: &str, clause: &str) -> String {
-    let space = if clause.starts_with('\'') { "" } else { " " };
-    format!("{name}{space}{clause}")
 }
 
 /// Whether `pattern` occurs outside of backticks.

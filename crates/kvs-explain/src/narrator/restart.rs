@@ -3,11 +3,11 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use kvs_process::store::ClusterConfig;
+use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::words::{capitalize, list};
 
-use super::changes;
-use crate::events::{Change, Item, LogVerb, Recorder, ServerState, Step};
+use super::changes::Vote;
+use crate::events::{Change, Item, LogVerb, Recorder, ServerState, Shown, Step};
 
 /// The most values that a remark lists.
 const VALUES_MAX: usize = 3;
@@ -16,17 +16,20 @@ const VALUES_MAX: usize = 3;
 pub(crate) fn remark(restart: &Step, recorder: &Recorder<'_>, config: &ClusterConfig) -> Option<String> {
     let server = recorder.servers.get(restart.node.index())?;
     if server.has_log {
-        return surviving_log(restart, server);
+        return surviving_log(restart, server, &Names::new(config));
+    }
+    if config.sites() <= 1 {
+        return None;
     }
     let is_running_peer = |other: &&ServerState| {
         let is_peer = other.id != server.id && config.shard_index(other.id) == config.shard_index(server.id);
         is_peer && recorder.world().is_up(other.id)
     };
     let peers: Vec<&ServerState> = recorder.servers.iter().filter(is_running_peer).collect();
-    last_copies(restart, &peers).filter(|_| config.sites() > 1)
+    last_copies(restart, &peers)
 }
 
-fn surviving_log(restart: &Step, server: &ServerState) -> Option<String> {
+fn surviving_log(restart: &Step, server: &ServerState, names: &Names) -> Option<String> {
     let is_loss = |change: &Change| matches!(change, Change::Log(change) if change.verb == LogVerb::Lose);
     if !restart.marks.is_empty() {
         // The server says itself what it has found.
@@ -35,7 +38,11 @@ fn surviving_log(restart: &Step, server: &ServerState) -> Option<String> {
         Some("It keeps only what was on its disk.".into())
     } else {
         let log = (!server.status.as_ref()?.log.is_empty()).then(|| "its log".into());
-        let votes = server.fields.iter().filter_map(|field| changes::vote_noun(field));
+        let votes = server
+            .fields
+            .iter()
+            .filter_map(Vote::in_field)
+            .map(|vote| vote.noun(names));
         let kept: Vec<String> = log.into_iter().chain(votes).collect();
         let verb = if kept.len() == 1 { "has" } else { "have" };
         (!kept.is_empty()).then(|| capitalize(format!("{} {verb} survived on its disk.", list(kept))))
@@ -47,19 +54,17 @@ fn last_copies(restart: &Step, peers: &[&ServerState]) -> Option<String> {
     let mut values = Vec::new();
     for change in &restart.changes {
         let Change::Value(Item {
-            old: Some(line),
+            old: Some(lost),
             new: None,
         }) = change
         else {
             continue;
         };
-        // A peer may have the value as one of its siblings, or with a note.
-        let (key, value) = line.split_once(" = ")?;
-        let value = value.split(' ').next()?;
-        let is_copy = |other: &String| other.strip_prefix(key).is_some_and(|rest| rest.contains(value));
-        let may_have = |peer: &&ServerState| peer.values.as_ref().is_none_or(|lines| lines.iter().any(is_copy));
-        if !value.starts_with('{') && !peers.iter().any(may_have) && values.len() < VALUES_MAX {
-            values.push(format!("`{key} = {value}`"));
+        let [value] = lost.values() else { continue };
+        let is_copy = |other: &Shown| other.name == lost.name && other.values().contains(value);
+        let may_have = |peer: &&ServerState| peer.values.as_ref().is_none_or(|keys| keys.iter().any(is_copy));
+        if !peers.iter().any(may_have) && values.len() < VALUES_MAX {
+            values.push(format!("`{} = {value}`", lost.name));
         }
     }
     (!values.is_empty()).then(|| format!("No running replica has {}.", list(values)))

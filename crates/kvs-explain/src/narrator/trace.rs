@@ -7,7 +7,7 @@ use kvs_process::store::Names;
 use kvs_process::time::Time;
 use kvs_sim::{Fate, Input, TraceEntry, TraceEvent};
 
-use super::paragraph::with_subject;
+use super::paragraph::Clause;
 use super::{Quoting, inputs, messages};
 use crate::events::ClientReport;
 
@@ -16,24 +16,26 @@ use crate::events::ClientReport;
 pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
     let other = |node: &NodeId, subject: &NodeId| if node == subject { "itself" } else { names.name(*node) };
     let (node, clause) = match &entry.event {
-        TraceEvent::Sent { from, to, message, .. } => {
-            (from, messages::sending(message, other(to, from), names, Quoting::Full))
-        }
-        TraceEvent::Delivered { from, to, message, .. } => {
-            (to, messages::arrival(message, other(from, to), None, Quoting::Full))
-        }
+        TraceEvent::Sent { from, to, message, .. } => (
+            from,
+            messages::sending(message, other(to, from), names, Quoting::Full).into(),
+        ),
+        TraceEvent::Delivered { from, to, message, .. } => (
+            to,
+            messages::arrival(message, other(from, to), None, Quoting::Full).into(),
+        ),
         TraceEvent::Lost {
             from, to, message, why, ..
         } => {
             let loss = messages::loss(*why, 1);
             (
                 from,
-                format!("'s `{}` to {} is {loss}", message.kind(), names.name(*to)),
+                Clause::Possessive(format!("`{}` to {} is {loss}", message.kind(), names.name(*to))),
             )
         }
         TraceEvent::ToOutside { node, message } => {
             let report = ClientReport::from_message(message)?;
-            (node, messages::report(&report, names))
+            (node, messages::report(&report, names).into())
         }
         TraceEvent::Fired { node, timer } => (node, messages::timer(timer)),
         // Every node boots at the start of a run, so only later boots are worth mentioning.
@@ -48,5 +50,5 @@ pub fn describe(entry: &TraceEntry, names: &Names) -> Option<String> {
         }
         TraceEvent::Input(input) => return inputs::describe(input, None, names),
     };
-    Some(names.replace_debug_ids(&with_subject(names.name(*node), &clause)))
+    Some(names.replace_debug_ids(&clause.after(names.name(*node))))
 }

@@ -5,7 +5,7 @@ use alloc::vec::Vec;
 
 use kvs_process::process::NodeId;
 use kvs_process::status::{Need, Wait};
-use kvs_sim::words::capitalize;
+use kvs_sim::words::{capitalize, list};
 
 use super::{NAMED_MAX, Narrator};
 use crate::events::{Absence, Obstacle, Shortfall};
@@ -159,7 +159,7 @@ pub(super) fn absence(nodes: &[NodeId], why: Absence, narrator: &Narrator<'_>) -
         .iter()
         .any(|node| narrator.config.role(*node) != narrator.config.role(nodes[0]));
     let who = if is_mixed && nodes.len() > NAMED_MAX {
-        format!("{} of the servers involved", nodes.len())
+        list(nodes.iter().map(|node| narrator.name(*node).into()).collect())
     } else {
         narrator.name_all(nodes)
     };

@@ -189,7 +189,7 @@ impl Episode {
             };
 
             shown.pop_if(|(_, last)| !last.is_full() || last.goal == tally.goal);
-            let begins_anew = shown.iter().any(|(_, earlier)| earlier.label == tally.label);
+            let begins_anew = shown.iter().any(|(_, earlier)| earlier.words() == tally.words());
             let outdated = if begins_anew {
                 shown.len()
             } else {

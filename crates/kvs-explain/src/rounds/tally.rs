@@ -17,7 +17,7 @@ use crate::events::{Change, Step, When};
 pub struct Tally {
     /// The action that the server takes once it has enough answers, in words that can follow "to".
     pub goal: String,
-    /// The words beside the seats, such as `votes for milk`.
+    /// The words beside the seats, such as `votes for milk`. If it is empty, the goal stands there.
     pub label: String,
     /// How many answers it needs.
     pub needed: usize,
@@ -42,15 +42,20 @@ impl Tally {
         let involves_others = wait.among.iter().any(|other| *other != server);
         involves_others.then(|| Self {
             goal: wait.goal.clone(),
-            label: if wait.label.is_empty() {
-                format!("to {}", wait.goal.replace('`', ""))
-            } else {
-                wait.label.clone()
-            },
+            label: wait.label.clone(),
             needed,
             among: wait.among.clone(),
             answered: wait.answered.clone(),
         })
+    }
+
+    /// Returns the label, or else the goal as plain text.
+    pub fn words(&self) -> String {
+        if self.label.is_empty() {
+            format!("to {}", self.goal.replace('`', ""))
+        } else {
+            self.label.clone()
+        }
     }
 
     /// Whether the server has all the answers that it needs.

@@ -66,10 +66,10 @@ pub(super) fn find(steps: &[Step], config: &ClusterConfig, is_visible: &dyn Fn(u
 
 /// Whether `later` is a crash that loses a write, or a restart without a field that `step` has set.
 fn undoes(later: &Step, step: &Step) -> bool {
-    let was_set = |line| {
+    let was_set = |field| {
         step.changes
             .iter()
-            .any(|change| matches!(change, Change::Field(set) if set.new == line))
+            .any(|change| matches!(change, Change::Field(set) if set.new == field))
     };
     match later.trigger {
         Trigger::Crash { has_unsynced_writes } => has_unsynced_writes,

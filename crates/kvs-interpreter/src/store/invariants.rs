@@ -10,7 +10,7 @@ use core::ops::Range;
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::AnyProtocol;
 use kvs_process::store::invariant::{
-    self, ClusterView, Invariant, InvariantResult, InvariantViolation, RunFacts, violated_at,
+    self, ClusterView, Invariant, InvariantResult, InvariantViolation, Origin, RunFacts, violated_at,
 };
 
 use super::compiled::CompiledProcess;
@@ -46,16 +46,19 @@ impl Invariant for StepInvariant {
         };
         if let Some(Trap { is_panic, error, .. }) = &server.trap {
             let has_line = error.line != SourcePosition::HIDDEN.line;
-            let description = if has_line {
-                format!("it stops in {error}")
+            let (description, origin) = if has_line {
+                (
+                    format!("it stops in {error}"),
+                    Origin::Panic(format!("line {}", error.line)),
+                )
             } else {
-                error.message.clone()
+                (error.message.clone(), Origin::UserCode)
             };
             return Err(InvariantViolation {
                 name: if *is_panic { PANIC } else { ERROR },
                 node: Some(step.node),
                 description,
-                is_user_written: true,
+                origin,
             });
         }
         if server.has_differed {

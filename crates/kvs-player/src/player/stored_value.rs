@@ -15,6 +15,8 @@ pub struct StoredValue {
     pub key: String,
     /// The value that a read returns.
     pub value: String,
+    /// The same as a client has written it, without a version.
+    pub written: String,
     /// A newer value that the server has stored, but doesn't return to clients yet.
     pub held_back: Option<String>,
     /// The parts of `value`, if it has several: concurrent versions (siblings), or the elements of a set.
@@ -51,6 +53,7 @@ impl StoredValue {
             .map(|(key, value)| Self {
                 key: key.to_string(),
                 value: value.to_string(),
+                written: value.to_string(),
                 ..Self::default()
             })
             .collect()
@@ -64,9 +67,14 @@ impl StoredValue {
             Some(values) if values.len() > 1 => values.iter().map(ToString::to_string).collect(),
             _ => Vec::new(),
         };
+        let written = match response.values() {
+            Some([only]) => only.to_string(),
+            _ => response.to_string(),
+        };
         Self {
             key: key.to_string(),
             value: response.to_string(),
+            written,
             held_back: server.held_back(key).map(|newer| newer.to_string()),
             siblings,
             clock,

@@ -17,7 +17,7 @@ use crate::model::{Key, Request, Response, Value, Write};
 const QUOTED_LENGTH_MAX: usize = 100;
 
 /// The presentation of a message whose kind the protocol doesn't list.
-const GENERIC_KIND: MessageKind = MessageKind::new("Message", Color::Data, "a message between servers");
+const GENERIC_KIND: MessageKind = MessageKind::new(Label::UNNAMED_MESSAGE, Color::Data, "a message between servers");
 
 /// The presentation of every message that is marked as [idle](Label::idle).
 const HEARTBEAT_KIND: MessageKind =
@@ -56,6 +56,11 @@ enum LabelContents<'a> {
 }
 
 impl<'a> Label<'a> {
+    /// The kind of a message whose type gives it no name.
+    pub const UNNAMED_MESSAGE: &'static str = "Message";
+    /// The same for a timer.
+    pub const UNNAMED_TIMER: &'static str = "Timer";
+
     /// Creates a label without contents: `Label::named("Vote")`.
     pub fn named(kind: &'static str) -> Self {
         Self::new(kind, "")

@@ -107,7 +107,7 @@ impl Serialize for PeerMessage {
 impl<'de> Deserialize<'de> for PeerMessage {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let bytes = Undecoded::deserialize(deserializer)?;
-        Ok(Self::new(bytes, |_| Label::new("Message", "not decoded")))
+        Ok(Self::new(bytes, |_| Label::new(Label::UNNAMED_MESSAGE, "not decoded")))
     }
 }
 

@@ -7,6 +7,7 @@
 use alloc::string::String;
 
 use crate::model::KVSOperation;
+use crate::replication::LogCommand;
 
 /// The words for a type of message. [`Label::worded_by`](super::Label::worded_by) attaches them to its label.
 pub trait Wording {
@@ -29,6 +30,8 @@ pub struct Pill {
     /// The message with the highest rank words the caption of its round. Replies that arrive after their receiver has
     /// enough of them don't compete, and neither do lost messages. In a tie, the first to arrive wins.
     pub rank: u64,
+    /// Whether the message is only about a no-op, which a figure may hide.
+    pub is_no_op: bool,
 }
 
 /// The color of a [`Pill`].
@@ -64,6 +67,7 @@ impl Pill {
             tone: Tone::Neutral,
             grouping: Grouping::Broadcast,
             rank: 0,
+            is_no_op: false,
         }
     }
 
@@ -92,6 +96,15 @@ impl Pill {
             KVSOperation::Batch(commands) => format!("batch of {}", commands.len()),
             _ => format!("{op}"),
         })
+    }
+
+    /// States the log entry that the message is about.
+    #[must_use]
+    pub fn about(self, command: &LogCommand) -> Self {
+        Self {
+            is_no_op: *command == LogCommand::Noop,
+            ..self
+        }
     }
 
     /// Sets which other messages are in the same round.

@@ -17,6 +17,11 @@ pub fn fields(state: &dyn Debug) -> Vec<String> {
     }
 }
 
+/// Splits one of the [`fields`] into its name and its value. Returns `None` if it has no name.
+pub fn split_field(field: &str) -> Option<(&str, &str)> {
+    field.split_once(": ")
+}
+
 /// Reduces the `Debug` text of a value to what `other` lacks, such as `data: {…, "k": 2}`. Returns `None` if that
 /// leaves nothing.
 pub fn part_not_in(text: &str, other: &str) -> Option<String> {

@@ -20,7 +20,7 @@ use alloc::vec::Vec;
 use core::fmt::Debug;
 
 pub use context::{Context, DAMAGED, DetachedNode, StoreContext, SyncContext};
-pub use debug_fields::{fields, part_not_in};
+pub use debug_fields::{fields, part_not_in, split_field};
 pub use erased_serde::Serialize as Inspect;
 pub use host::{ClockReadings, Effect, Event, Host, SendWhen, SourceLine};
 pub(crate) use hosted::Capabilities;
@@ -106,13 +106,13 @@ pub trait Process<M: StateMachine = KeyValue>: Sized + Debug + Send + Sync + 'st
 
     /// Describes a message for figures, reports and schedules. The default uses the message's `Debug` output.
     fn describe(message: &Self::Message) -> Label<'_> {
-        Label::debug(message, "Message")
+        Label::debug(message, Label::UNNAMED_MESSAGE)
     }
 
     /// Describes what happens when a timer fires.
     fn describe_timer(timer: &Self::Timer) -> Label<'_> {
-        let mut label = Label::new("Timer", format!("the timer {timer:?} fires"));
-        label.kind = Label::debug(timer, "Timer").kind;
+        let mut label = Label::new(Label::UNNAMED_TIMER, format!("the timer {timer:?} fires"));
+        label.kind = Label::debug(timer, Label::UNNAMED_TIMER).kind;
         label
     }
 }

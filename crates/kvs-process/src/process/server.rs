@@ -15,13 +15,13 @@ use once_cell::race::OnceBox;
 use serde::{Serialize, Serializer};
 
 use super::hosted::{AnyHosted, Capabilities, Hosted};
-use super::{Effect, Event, Host, NodeId, Process, SendWhen, SourceLine, Timer, fields};
+use super::{Effect, Event, Host, NodeId, Process, SendWhen, SourceLine, Timer, fields, split_field};
 use crate::data::{Data, SortedSet};
 use crate::message::{Codec, Message, health_check, sharding};
 use crate::model::{KVSResponse, Key, KeyValue, RequestId, StateMachine, Value};
 use crate::options::OptionSpec;
 use crate::routing::map::ShardMap;
-use crate::status::{ServerStatus, ServerValues, ShardStatus, StorageRef, Wait};
+use crate::status::{KeyLine, ServerStatus, ServerValues, ShardStatus, StorageRef, Wait};
 
 /// A server of any store: a [`Process`] with its type erased.
 pub struct Server {
@@ -251,6 +251,11 @@ impl Server {
 
     /// Returns the stored values as text, such as `x = 1`.
     pub fn lines(&self) -> Vec<String> {
+        self.keyed_lines().into_iter().map(|(_, line)| line).collect()
+    }
+
+    /// Like [`lines`](Self::lines), with the key of each.
+    pub fn keyed_lines(&self) -> Vec<KeyLine> {
         match self.status().lines {
             Some(lines) => lines(),
             None => self.storage().lines(),
@@ -288,7 +293,7 @@ impl Serialize for Server {
         serializer.collect_map(
             fields
                 .iter()
-                .map(|field| field.split_once(": ").unwrap_or(("state", field))),
+                .map(|field| split_field(field).unwrap_or(("state", field))),
         )
     }
 }

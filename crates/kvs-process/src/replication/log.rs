@@ -7,7 +7,7 @@ use core::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::members::Members;
-use crate::model::{Request, Write};
+use crate::model::{KVSOperation, Request, Value, Write};
 
 /// The content of one slot of a replicated log.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -53,6 +53,14 @@ impl LogCommand {
         match self.requests() {
             [only] => only.op.brief(),
             _ => self.to_string(),
+        }
+    }
+
+    /// Returns the value, if the command is a single put. A cell that is too narrow for more can still show that.
+    pub fn put_value(&self) -> Option<&Value> {
+        match self.requests() {
+            [only] if let KVSOperation::Put(_, value) = &only.op => Some(value),
+            _ => None,
         }
     }
 

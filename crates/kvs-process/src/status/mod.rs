@@ -27,7 +27,7 @@ pub use self::log::{EntryState, LogEntry};
 pub use self::memory::{DecodeFile, Lookup, Memory, Record};
 pub use self::role::ServerRole;
 pub use self::snapshot::{LogChanges, StatusSnapshot};
-pub use self::storage::{MergedValues, StorageRef};
+pub use self::storage::{KeyLine, MergedValues, StorageRef};
 pub use self::term::{Ballot, Term};
 pub use self::wait::{Blocked, Need, Wait};
 use crate::model::{Key, SubscriptionId, Value};
@@ -102,7 +102,7 @@ pub struct ServerStatus<'a> {
     /// The clients' subscriptions to changes of keys.
     pub subscribers: Vec<SubscriberStatus<'a>>,
     /// Formats one line for each stored key, to replace the default format `x = 1` in figures.
-    pub lines: Option<Box<dyn FnOnce() -> Vec<String> + 'a>>,
+    pub lines: Option<Box<dyn FnOnce() -> Vec<KeyLine> + 'a>>,
     /// Returns the version by which replicas compare their values of a key, such as `tag 2.1`, for the stage. CRDTs
     /// don't need this, because they [describe themselves](crate::model::MergeBasis).
     pub describe_version: Option<DescribeVersion<'a>>,

@@ -12,6 +12,9 @@ use crate::model::{
     AnyMachine, KVSOperation, KVSResponse, Key, KeyEntry, StateMachine, StoredCrdt, ValuePart, VectorClock, Versioned,
 };
 
+/// A key, and the line that shows it with its value.
+pub type KeyLine = (Key, String);
+
 /// The storage of a replica whose values are CRDTs.
 pub trait MergedValues: Any + Debug {
     /// Returns the state of a key.
@@ -124,25 +127,18 @@ impl<'a> StorageRef<'a> {
         store.get(key)
     }
 
-    /// Returns the keys that have a value, as text: `x = 1`, or `x = {1, 2}`.
-    pub fn lines(self) -> Vec<String> {
-        match self {
-            Self::Machine(machine) => machine
-                .keys()
-                .iter()
-                .filter_map(|key| machine.describe_key(key))
-                .collect(),
-            Self::Versioned(store) => store
-                .iter()
-                .map(|(key, versioned)| format!("{key} = {versioned}"))
-                .collect(),
-            Self::Lattice(store) => store
-                .iter()
-                .map(|(key, stored)| (key, stored.read()))
-                .filter(|(_, response)| response.values() != Some(&[]))
-                .map(|(key, response)| format!("{key} = {response}"))
-                .collect(),
-        }
+    /// Returns the keys that have a value, each with a line such as `x = 1` or `x = {1, 2}`.
+    pub fn lines(self) -> Vec<KeyLine> {
+        let describe = |key: &Key| match self {
+            Self::Machine(machine) => machine.describe_key(key),
+            Self::Versioned(store) => Some(format!("{key} = {}", store.get(key)?)),
+            Self::Lattice(store) => {
+                let response = store.get(key)?.read();
+                (response.values() != Some(&[])).then(|| format!("{key} = {response}"))
+            }
+        };
+        let keys = self.keys().into_iter();
+        keys.filter_map(|key| describe(&key).map(|line| (key, line))).collect()
     }
 
     /// Whether the key is stored. If the values are CRDTs, this includes deleted keys that still have a tombstone.

@@ -12,17 +12,16 @@ use core::marker::PhantomData;
 use core::ops::Range;
 
 use super::error::check;
-use super::{Claim, ClusterConfig, OptionError, PartNames, StoreProtocol, Survives};
+use super::invariant::{
+    ClusterView, ConsensusInvariants, Invariant, InvariantList, InvariantResult, InvariantViolation, Origin, RunFacts,
+};
+use super::{AnyProtocol, Claim, ClusterConfig, OptionError, PartNames, StoreProtocol, Survives, Testability};
 use crate::client::ClientOptions;
 use crate::data::Data;
 use crate::message::Codec;
 use crate::model::{KeyValue, OperationKinds, StateMachine};
 use crate::options::{OptionSpec, OptionValue, Options};
 use crate::process::{Capabilities, NodeId, Process, Server};
-use crate::store::invariant::{
-    ClusterView, ConsensusInvariants, Invariant, InvariantList, InvariantResult, InvariantViolation, RunFacts,
-};
-use crate::store::{AnyProtocol, Testability};
 use crate::time::Span;
 
 /// The bounds on the options of a [`Process`] in a [`ProcessProtocol`]. `()` and any struct declared with
@@ -68,7 +67,7 @@ pub fn broken_invariant(name: &'static str, why: &str) -> InvariantResult {
         name,
         node: None,
         description: format!("the invariant \"{name}\" is broken: {why}"),
-        is_user_written: true,
+        origin: Origin::UserInvariant,
     })
 }
 

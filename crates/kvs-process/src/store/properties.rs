@@ -137,6 +137,8 @@ pub struct Vocabulary {
     /// A sentence about who replaces a failed server, if that is up to someone whom no server waits for. It is shown
     /// when a fault leaves a client without replies.
     pub failover: &'static str,
+    /// Whether the servers of a shard form a chain, which the stage draws in one row.
+    pub is_chain: bool,
     /// The figure that best illustrates the protocol.
     pub figure: Figure,
 }

@@ -8,6 +8,7 @@ use kvs_explain::anomaly::{Explanation, is_small};
 use kvs_explain::story::{Failure, Story};
 use kvs_process::data::SortedSet;
 use kvs_process::model::Outcome;
+use kvs_process::store::invariant::Origin;
 use kvs_process::store::{Guarantee, Names};
 use kvs_process::time::Time;
 use kvs_sim::check::{Anomaly, AnomalyKind, Proof, Property, Violation, last_answer};
@@ -136,8 +137,7 @@ impl Counterexample {
         let mut text = match self.violation.property {
             // The description of a stall already names the request that is stuck.
             Property::Progress => return self.summary(),
-            // The description of a user's invariant already has its name.
-            Property::Invariant(name) if self.summary().contains(&format!("invariant \"{name}\"")) => self.summary(),
+            Property::Invariant(_) if self.violation.origin == Origin::UserInvariant => self.summary(),
             Property::Invariant(name) => format!("invariant \"{name}\" is violated: {}", self.summary()),
             Property::Claim(guarantee) | Property::Goal(guarantee) => {
                 format!("not {}: {}", guarantee.title().to_lowercase(), self.summary())
@@ -165,7 +165,7 @@ impl Counterexample {
     pub fn summary(&self) -> String {
         let names = Names::new(&self.recording.config);
         let violation = &self.violation;
-        let what = if violation.is_user_written {
+        let what = if violation.is_user_written() {
             names.replace_debug_ids(&violation.what)
         } else if violation.node.is_some() {
             names.replace_ids(&violation.what)

@@ -5,7 +5,6 @@
 //! made it the *goal* of a search. [`replay_checked`] applies these checks to a recording.
 
 use alloc::boxed::Box;
-use alloc::string::ToString;
 
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::store::invariant::WorldEvent;
@@ -295,12 +294,12 @@ impl Observer for RunCheck {
 
 /// Reports the first panic in a step of any node as a violation.
 pub(super) fn check_for_panic(runner: &Runner) -> Result<(), Violation> {
-    let Some((node, what)) = runner.world().first_panic() else {
+    let Some((node, panic)) = runner.world().first_panic() else {
         return Ok(());
     };
     Err(Violation {
         node: Some(*node),
-        ..Violation::user_written(PANIC, what.clone())
+        ..Violation::from_panic(PANIC, panic)
     })
 }
 
@@ -312,7 +311,7 @@ pub(super) fn guarded(runner: &Runner, mut check: impl FnMut() -> Result<(), Vio
     let mut result = Ok(());
     guard
         .catch(None, &mut || result = check())
-        .map_err(|panic| Violation::user_written(PANIC, panic.to_string()))?;
+        .map_err(|panic| Violation::from_panic(PANIC, &panic))?;
     result
 }
 

@@ -5,7 +5,8 @@ use alloc::vec::Vec;
 use core::fmt;
 
 use kvs_process::process::NodeId;
-use kvs_process::store::Guarantee;
+use kvs_process::store::invariant::Origin;
+use kvs_process::store::{CaughtPanic, Guarantee};
 
 use super::Proof;
 
@@ -61,9 +62,8 @@ pub struct Violation {
     pub operations: Vec<usize>,
     /// A description, with the keys, values and requests involved. It can refer to nodes by ID, such as `n2`.
     pub what: String,
-    /// Whether the description comes from a user's code. If so, a word such as `n2` may be the user's data, so reports
-    /// must not replace it with the name of a node.
-    pub is_user_written: bool,
+    /// The code that has written the description.
+    pub origin: Origin,
 }
 
 impl Violation {
@@ -74,7 +74,7 @@ impl Violation {
             node: None,
             operations: Vec::new(),
             what,
-            is_user_written: false,
+            origin: Origin::Check,
         }
     }
 
@@ -86,9 +86,18 @@ impl Violation {
     /// Like [`Self::invariant`], with a description that a user's code has written.
     pub fn user_written(name: &'static str, what: String) -> Self {
         Self {
-            is_user_written: true,
+            origin: Origin::UserCode,
             ..Self::invariant(name, what)
         }
+    }
+
+    /// Creates the violation that a panic is.
+    pub fn from_panic(name: &'static str, panic: &CaughtPanic) -> Self {
+        let mut violation = Self::user_written(name, format!("{panic}"));
+        if let CaughtPanic::Ordinary { location, .. } = panic {
+            violation.origin = Origin::Panic(location.clone());
+        }
+        violation
     }
 
     /// Creates the violation of a guarantee.
@@ -98,7 +107,7 @@ impl Violation {
             node: None,
             operations,
             what,
-            is_user_written: false,
+            origin: Origin::Check,
         }
     }
 
@@ -113,13 +122,17 @@ impl Violation {
         self.name() == other.name() && self.panic_location() == other.panic_location()
     }
 
-    /// Extracts the source location from the description of a panic. Compiled and interpreted code use different
-    /// prefixes, but both put the location before the message.
+    /// Whether the description comes from a user's code. If so, a word such as `n2` may be the user's data, so reports
+    /// must not replace it with the name of a node.
+    pub fn is_user_written(&self) -> bool {
+        self.origin != Origin::Check
+    }
+
     fn panic_location(&self) -> Option<&str> {
-        let rest = ["panicked at ", "it stops in "]
-            .iter()
-            .find_map(|prefix| self.what.strip_prefix(prefix))?;
-        rest.split(": ").next()
+        match &self.origin {
+            Origin::Panic(location) => Some(location),
+            _ => None,
+        }
     }
 }
 

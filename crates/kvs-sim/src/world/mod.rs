@@ -23,11 +23,9 @@ mod run;
 mod tests;
 mod timing;
 
-use alloc::string::String;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
-pub(crate) use clock::NORMAL_CLOCK_SPEED;
 use kvs_process::client::ClientNode;
 use kvs_process::data::{CustomPart, SortedSet};
 use kvs_process::disk::{Disk, WriteNumber};
@@ -35,15 +33,17 @@ use kvs_process::message::{Message, Timer};
 use kvs_process::process::{Effect, Event, Mark, NodeId, SourceLine};
 use kvs_process::random::{Stream, StreamPurpose};
 use kvs_process::store::invariant::{ClusterView, LossReason, Sequence, WorldEvent};
-use kvs_process::store::{DiskOptions, Guard, LinkOptions, LoadOptions, Node};
+use kvs_process::store::{CaughtPanic, DiskOptions, Guard, LinkOptions, LoadOptions, Node};
 use kvs_process::time::{Instant, Time};
-use network::NetworkState;
-use node::{ActiveTimer, DiskWork, NodeSlot, ParkedMessage};
-pub use observer::Observer;
-use queue::EventQueue;
 use serde::{Deserialize, Serialize};
-pub use timing::Timing;
-use timing::TimingReplay;
+
+pub(crate) use self::clock::NORMAL_CLOCK_SPEED;
+use self::network::NetworkState;
+use self::node::{ActiveTimer, DiskWork, NodeSlot, ParkedMessage};
+pub use self::observer::Observer;
+use self::queue::EventQueue;
+pub use self::timing::Timing;
+use self::timing::TimingReplay;
 
 /// A point in a run: a time, and the number of events that have happened at exactly that time.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -190,7 +190,7 @@ pub struct World {
     effects: Vec<Effect>,
     /// Catches the panics of nodes. See [`Self::guarded`].
     guard: Option<CustomPart<dyn Guard>>,
-    first_panic: Option<(NodeId, String)>,
+    first_panic: Option<(NodeId, CaughtPanic)>,
     /// Set while the world records its random draws, or repeats those of another run.
     timing: Option<TimingReplay>,
 }
@@ -259,7 +259,7 @@ impl World {
     }
 
     /// Returns the node and the message of the first panic that the guard has caught.
-    pub fn first_panic(&self) -> Option<&(NodeId, String)> {
+    pub fn first_panic(&self) -> Option<&(NodeId, CaughtPanic)> {
         self.first_panic.as_ref()
     }
 

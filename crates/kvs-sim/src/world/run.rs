@@ -3,7 +3,6 @@
 //! A node handles one event in a *step*. It can't send messages or set timers itself, so it requests them as
 //! [`Effect`]s, which the world carries out in order once the step has ended.
 
-use alloc::string::ToString;
 use alloc::sync::Arc;
 use core::mem;
 
@@ -143,7 +142,7 @@ impl World {
             }
         };
         if let Err(panic) = guard.catch(context, &mut step) {
-            self.first_panic.get_or_insert((node, panic.to_string()));
+            self.first_panic.get_or_insert((node, panic));
             return StepExit::Panicked;
         }
         StepExit::Returned

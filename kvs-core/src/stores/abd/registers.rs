@@ -1,11 +1,11 @@
 //! The durable state of an ABD replica. Every change is a [`Record`], which the replica both applies to its
 //! [`Registers`] and appends to its journal.
 
-use alloc::string::String;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::model::{ClientId, KVSOperation, Key, RequestId, StateMachine};
+use kvs_process::status::KeyLine;
 use serde::{Deserialize, Serialize};
 
 use super::{Register, RegisterList, Tag};
@@ -88,12 +88,12 @@ impl Registers {
     }
 
     /// Returns the stored values as text, such as `x = 1 v3.2`.
-    pub(super) fn lines(&self) -> Vec<String> {
+    pub(super) fn lines(&self) -> Vec<KeyLine> {
         let entries = self.entries(None);
         entries
             .iter()
             .filter(|entry| entry.value.is_some())
-            .map(|entry| format!("{entry}"))
+            .map(|entry| (entry.key.clone(), format!("{entry}")))
             .collect()
     }
 }

@@ -21,14 +21,14 @@ impl Wording for Message {
                 Pill::no("no")
             }
             Message::P1b(promise) => promise_pill(promise),
-            Message::P2a(P2a { slot, command, .. }) => {
-                Pill::new(format!("accept {}?", command.gist())).ranked(rank_of(*slot, command))
-            }
+            Message::P2a(P2a { slot, command, .. }) => Pill::new(format!("accept {}?", command.gist()))
+                .about(command)
+                .ranked(rank_of(*slot, command)),
             Message::P2b(P2b { slot, truncated, .. }) if slot < truncated => Pill::no("too late"),
             Message::P2b(_) => Pill::yes("yes").ranked(1),
-            Message::Decide { slot, command } => {
-                Pill::new(format!("apply {}", command.gist())).ranked(rank_of(*slot, command))
-            }
+            Message::Decide { slot, command } => Pill::new(format!("apply {}", command.gist()))
+                .about(command)
+                .ranked(rank_of(*slot, command)),
             Message::IAmLeader { .. } => Pill::new("I lead"),
             Message::Applied { .. } => Pill::new("progress"),
             Message::Truncate { .. } => Pill::new("trim log"),
@@ -123,7 +123,9 @@ fn promise_pill(promise: &P1b) -> Pill {
     if vote.value.requests().is_empty() {
         Pill::yes("promise").ranked(rank)
     } else {
-        Pill::yes(format!("has {}", vote.value.gist())).ranked(rank)
+        Pill::yes(format!("has {}", vote.value.gist()))
+            .about(&vote.value)
+            .ranked(rank)
     }
 }
 

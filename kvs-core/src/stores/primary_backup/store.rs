@@ -139,6 +139,7 @@ impl StoreProtocol for Options {
             messages: super::show::KINDS,
             timers: Timer::VARIANTS,
             damage_marks: &[super::LOST_STATE],
+            is_chain: self.form == Form::Chain,
             figure: Figure::Logs,
             ..Vocabulary::default()
         }

@@ -25,7 +25,9 @@ impl Wording for Message {
                 [] if *commit == 0 => Pill::new("heartbeat"),
                 [] => Pill::new(format!("commit {commit}")),
                 [only] if matches!(only.command, LogCommand::Members(_)) => Pill::new("new members").ranked(2),
-                [only] => Pill::new(format!("add {}", only.command.gist())).ranked(2),
+                [only] => Pill::new(format!("add {}", only.command.gist()))
+                    .about(&only.command)
+                    .ranked(2),
                 several => Pill::new(format!("add {} entries", several.len())).ranked(1),
             },
             Message::AppendReply { result, .. } => match result {

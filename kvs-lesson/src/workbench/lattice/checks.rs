@@ -134,10 +134,7 @@ impl LatticeModel {
                 law,
                 ref operands,
                 ref results,
-            }) => {
-                let (verdict, equation) = law_wording(law);
-                format!("**{verdict}:** {}.", self.fill_equation(equation, operands, results))
-            }
+            }) => format!("**{}:** {}.", law_headline(law), self.equation(law, operands, results)),
             LatticeViolation::Divergence(one, other) => {
                 let one = &self.replica_names[one].server;
                 let other = &self.replica_names[other].server;
@@ -166,52 +163,45 @@ impl LatticeModel {
         ))
     }
 
-    /// Substitutes states for the placeholders in an equation from [`law_wording`].
-    fn fill_equation(&self, equation: &str, operands: &[StateId], results: &[StateId]) -> String {
+    /// Writes the equation that breaks a law. Long operands get letters, and a line of their own.
+    fn equation(&self, law: Law, operands: &[StateId], results: &[StateId]) -> String {
         let contents = |state: &StateId| self.table.contents(*state, &self.names);
-        let is_inline = operands
-            .iter()
-            .all(|state| contents(state).chars().count() <= INLINE_CHARS_MAX);
-
-        let mut equation = equation.to_owned();
-        let mut legend = Vec::new();
-        for (letter, state) in ["a", "b", "c"].into_iter().zip(operands) {
-            let value = contents(state);
-            equation = equation.replace(&format!("{{{letter}}}"), if is_inline { &value } else { letter });
-            legend.push(format!("{letter} = {value}"));
-        }
-        for (placeholder, state) in ["{x}", "{y}"].into_iter().zip(results) {
-            equation = equation.replace(placeholder, &contents(state));
+        let operands: Vec<String> = operands.iter().map(contents).collect();
+        let results: Vec<String> = results.iter().map(contents).collect();
+        if operands.iter().all(|value| value.chars().count() <= INLINE_CHARS_MAX) {
+            return equation_sides(law, &operands, &results).join(", but ");
         }
 
-        if is_inline {
-            equation
-        } else {
-            format!("with {},\n{}", legend.join(", "), equation.replace(", but ", ", but\n"))
-        }
+        let letters = ["a", "b", "c"].map(String::from);
+        let named = letters.iter().zip(&operands);
+        let legend: Vec<String> = named.map(|(letter, value)| format!("{letter} = {value}")).collect();
+        let sides = equation_sides(law, &letters, &results);
+        format!("with {},\n{}", legend.join(", "), sides.join(", but\n"))
     }
 }
 
-/// Returns the headline for a broken law, and the equation that shows it. In the equation, `{a}`, `{b}` and `{c}` are
-/// placeholders for the operands, and `{x}` and `{y}` for the results.
-fn law_wording(law: Law) -> (&'static str, &'static str) {
+fn law_headline(law: Law) -> &'static str {
     match law {
-        Law::Commutativity => (
-            "The merge isn't commutative",
-            "merge({a}, {b}) = {x}, but merge({b}, {a}) = {y}",
-        ),
-        Law::Idempotence => ("The merge isn't idempotent", "merge({a}, {a}) = {x}"),
-        Law::Associativity => (
-            "The merge isn't associative",
-            "merge(merge({a}, {b}), {c}) = {x}, but merge({a}, merge({b}, {c})) = {y}",
-        ),
-        Law::Inflation => (
-            "An update doesn't move the value up",
-            "after {a} comes {b}, but merge({a}, {b}) = {x}",
-        ),
-        Law::ChangeReport => (
-            "The merge misreports whether it has changed the value",
-            "merge({a}, {b}) = {x}",
-        ),
+        Law::Commutativity => "The merge isn't commutative",
+        Law::Idempotence => "The merge isn't idempotent",
+        Law::Associativity => "The merge isn't associative",
+        Law::Inflation => "An update doesn't move the value up",
+        Law::ChangeReport => "The merge misreports whether it has changed the value",
+    }
+}
+
+/// Returns the one or two statements that contradict a law.
+fn equation_sides(law: Law, operands: &[String], results: &[String]) -> Vec<String> {
+    let [a, b, c] = [0, 1, 2].map(|index| operands.get(index).map_or("", String::as_str));
+    let [x, y] = [0, 1].map(|index| results.get(index).map_or("", String::as_str));
+    match law {
+        Law::Commutativity => vec![format!("merge({a}, {b}) = {x}"), format!("merge({b}, {a}) = {y}")],
+        Law::Idempotence => vec![format!("merge({a}, {a}) = {x}")],
+        Law::Associativity => vec![
+            format!("merge(merge({a}, {b}), {c}) = {x}"),
+            format!("merge({a}, merge({b}, {c})) = {y}"),
+        ],
+        Law::Inflation => vec![format!("after {a} comes {b}"), format!("merge({a}, {b}) = {x}")],
+        Law::ChangeReport => vec![format!("merge({a}, {b}) = {x}")],
     }
 }

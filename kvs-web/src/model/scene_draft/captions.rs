@@ -28,7 +28,7 @@ pub(super) fn suggest(storyboard: &mut Storyboard, is_kept: impl Fn(usize) -> bo
     let mut was_by_hand = false;
     let mut told = Vec::new();
     let mut legs = Vec::new();
-    let mut last_action = String::new();
+    let mut last_action = None;
     for index in 0..storyboard.steps.len() {
         let step = &storyboard.steps[index];
         let mut player = play(storyboard, step);
@@ -37,8 +37,7 @@ pub(super) fn suggest(storyboard: &mut Storyboard, is_kept: impl Fn(usize) -> bo
             .get(index + 1)
             .is_some_and(|next| next.inputs.is_empty());
         let previous_end = storyboard.steps[..index].last().map(|previous| previous.end);
-        let mut words = Words::of(step, previous_end, &mut player, goes_on);
-        words.leave_out_action(&mut last_action);
+        let mut words = Words::of(step, previous_end, &mut last_action, &mut player, goes_on);
         // The last caption stays on the screen, so it has to stand on its own.
         if index + 1 < storyboard.steps.len() {
             words.leave_out_repetitions(&mut told);
@@ -165,7 +164,14 @@ struct Words {
 
 impl Words {
     /// `player` is at the end of the step. If the story `goes_on` in the next step, that one gets the conclusion.
-    fn of(step: &StoryboardStep, previous_end: Option<Time>, player: &mut Player, goes_on: bool) -> Self {
+    /// `last_action` is the progress of the run at the latest action that has been told.
+    fn of(
+        step: &StoryboardStep,
+        previous_end: Option<Time>,
+        last_action: &mut Option<u64>,
+        player: &mut Player,
+        goes_on: bool,
+    ) -> Self {
         if let Some(narration) = player.position().and_then(|_| player.narration()) {
             let (insight, insight_weight) = narration.insight().unwrap_or_default();
             return Self {
@@ -184,11 +190,16 @@ impl Words {
             .unwrap_or_default();
         let is_its_action =
             |round: &&Round| matches!(round.trigger, RoundTrigger::Action(when) if Some(when.time) == began);
-        let actions: Vec<&str> = rounds
-            .iter()
-            .filter(is_its_action)
-            .map(|round| &*round.caption.headline)
-            .collect();
+        let mut actions = Vec::new();
+        for round in rounds.iter().filter(is_its_action) {
+            // An earlier step may have had its action at the same time.
+            if let RoundTrigger::Action(when) = round.trigger
+                && Some(when.progress) > *last_action
+            {
+                actions.push(&*round.caption.headline);
+                *last_action = Some(when.progress);
+            }
+        }
         let mut words = Self {
             action: actions.join(" "),
             ..Self::default()
@@ -258,14 +269,6 @@ impl Words {
         if !has_major_insight && let Some(blind_spot) = BlindSpot::find(player.config(), player.world()) {
             self.insight = blind_spot.describe(player.recording());
             self.insight_weight = InsightWeight::Major;
-        }
-    }
-
-    /// Removes the words for the `last` action, which a step repeats if its own action is at the same time.
-    fn leave_out_action(&mut self, last: &mut String) {
-        let last = mem::replace(last, self.action.clone());
-        if let Some(own) = self.action.strip_prefix(&format!("{last} ")) {
-            self.action = own.into();
         }
     }
 

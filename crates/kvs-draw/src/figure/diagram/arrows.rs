@@ -1,5 +1,7 @@
 //! The arrow of a message, and the pill with its words. All lengths are in pixels.
 
+use kvs_process::message::Message;
+
 use super::events::TracedFlight;
 use super::grid::{Grid, LABEL_OFFSET};
 use crate::colors::Hue;
@@ -43,13 +45,17 @@ pub(super) struct ArrowLabel {
 }
 
 impl ArrowLabel {
-    /// Creates a label that is cut before its colon if there is no room, so that `Accept: milk` becomes `Accept`.
     pub(super) fn new(text: String, is_needed: bool) -> Self {
-        let name = text.split_once(": ").map(|(name, _)| name.to_owned());
         Self {
-            wordings: std::iter::once(text).chain(name).collect(),
+            wordings: vec![text],
             is_needed,
         }
+    }
+
+    /// Lets the label shrink to the kind of its message, so that `Accept: milk` becomes `Accept`.
+    pub(super) fn or_kind_of(mut self, message: &Message) -> Self {
+        self.wordings.push(message.kind().into());
+        self
     }
 }
 

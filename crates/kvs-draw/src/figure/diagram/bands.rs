@@ -101,7 +101,8 @@ impl BandState {
     /// Returns `None` in term 0, or if that field is unset or holds a log entry.
     pub(super) fn of_status(run: RunView<'_>, state: &RecordedState) -> Option<Self> {
         if let Some(term) = state.term() {
-            return (term.number() != "0").then(|| Self::of_term(term, state.is_leader()));
+            let is_initial = matches!(term, Term::Election(0) | Term::View(0));
+            return (!is_initial).then(|| Self::of_term(term, state.is_leader()));
         }
 
         let field = leading_field(run, state)?;
@@ -142,7 +143,7 @@ impl BandState {
     fn of_value(run: RunView<'_>, value: &StoredValue) -> Self {
         Self {
             wordings: vec![value.line(), run.stored_words(value)],
-            hue: run.hue_of_value(&value.key, &value.value),
+            hue: run.hue_of_value(&value.key, &value.written),
             is_leader: false,
         }
     }

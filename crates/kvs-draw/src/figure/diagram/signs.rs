@@ -210,7 +210,7 @@ fn log_signs(run: RunView<'_>, before: &StatusSnapshot, after: &StatusSnapshot) 
 fn value_signs(run: RunView<'_>, before: &RecordedState, after: &RecordedState) -> Vec<SignKind> {
     let mut kinds = Vec::new();
     if let Some(new) = after.values.iter().find(|stored| !stored.is_among(&before.values)) {
-        let hue = run.hue_of_value(&new.key, &new.value);
+        let hue = run.hue_of_value(&new.key, &new.written);
         kinds.push(SignKind::Final(SignLabel {
             text: value_words(run, new),
             hue,

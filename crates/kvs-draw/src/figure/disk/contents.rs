@@ -122,7 +122,7 @@ pub(super) fn memory_rows(run: RunView<'_>, world: &World, node: NodeId) -> Vec<
     let values = StoredValue::per_key(world.node(node));
     let cells = values
         .iter()
-        .map(|stored| RecordCell::new(stored.line(), run.hue_of_value(&stored.key, &stored.value)));
+        .map(|stored| RecordCell::new(stored.line(), run.hue_of_value(&stored.key, &stored.written)));
     vec![RecordRow::new("data", cells.collect())]
 }
 

@@ -370,7 +370,5 @@ fn verdict(run: RunView<'_>, anomaly: &Anomaly) -> String {
     let Some(Contradiction::NotIsolated { phenomenon, .. }) = contradiction else {
         return "Not isolated".into();
     };
-    let title = phenomenon.title();
-    let name = title.split_once(" (").map_or(title, |(name, _code)| name);
-    format!("Not isolated: {name}")
+    format!("Not isolated: {}", phenomenon.name())
 }

@@ -100,7 +100,7 @@ impl<'a> QueueRow<'a> {
         );
 
         let fits = text_width(STRONG, &fault.description) < width;
-        let text = if fits { &fault.description } else { fault.first_word() };
+        let text = if fits { &fault.description } else { fault.one_word() };
         canvas.label(
             STRONG + BAD,
             text,

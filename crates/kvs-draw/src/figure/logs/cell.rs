@@ -101,7 +101,7 @@ fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, 
         look: STRONG + tone,
         text,
     };
-    let command = abbreviate(&command_text(entry), size.x - BOX_PADDING).to_owned();
+    let command = abbreviate(entry, size.x - BOX_PADDING);
     let Some(term) = entry.term else {
         return vec![headline(command)];
     };
@@ -148,7 +148,7 @@ fn badge_text(run: RunView<'_>, old: &LogEntry, current: Option<&LogEntry>, room
             return format!("was {term}");
         }
     }
-    format!("was {}", abbreviate(&command, room - text_width(PLAIN, "was ")))
+    format!("was {}", abbreviate(old, room - text_width(PLAIN, "was ")))
 }
 
 fn is_hidden_no_op(run: RunView<'_>, entry: &LogEntry) -> bool {
@@ -160,9 +160,10 @@ fn command_text(entry: &LogEntry) -> String {
 }
 
 /// Drops the key from a command that is wider than `room`, so that `seat=booked` becomes `booked`.
-fn abbreviate(command: &str, room: f64) -> &str {
-    match command.split_once('=') {
-        Some((_, value)) if text_width(PLAIN, command) > room => value,
+fn abbreviate(entry: &LogEntry, room: f64) -> String {
+    let command = command_text(entry);
+    match entry.command.as_ref().and_then(LogCommand::put_value) {
+        Some(value) if text_width(PLAIN, &command) > room => value.to_string(),
         _ => command,
     }
 }

@@ -5,7 +5,7 @@
 
 use kvs_player::term_or_activity;
 use kvs_process::process::NodeId;
-use kvs_process::status::StatusSnapshot;
+use kvs_process::status::{ServerRole, StatusSnapshot};
 use kvs_process::time::Span;
 use kvs_sim::Links;
 
@@ -106,7 +106,7 @@ fn role_and_term(status: &StatusSnapshot) -> String {
 
 fn short_role(status: &StatusSnapshot, room: f64) -> String {
     let mut role = status.role.name();
-    if role == "pre-candidate" && text_width(PLAIN, role) > room {
+    if status.role == ServerRole::PreCandidate && text_width(PLAIN, role) > room {
         role = "pre-vote";
     }
     match status.term {

@@ -260,5 +260,5 @@ impl Grid {
 
 /// Whether the servers are drawn as a chain, in one row from its head to its tail.
 pub(crate) fn is_chain(config: &ClusterConfig) -> bool {
-    config.protocol.part().name == "chain" && config.sharding.is_none()
+    config.protocol.vocabulary().is_chain && config.sharding.is_none()
 }

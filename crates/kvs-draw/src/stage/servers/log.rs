@@ -4,6 +4,7 @@ use std::ops::RangeInclusive;
 
 use kvs_explain::rounds::{Cell, UpdateKind};
 use kvs_process::process::NodeId;
+use kvs_process::replication::LogCommand;
 use kvs_process::status::{EntryState, LogEntry, Term};
 
 use super::pen::Pen;
@@ -131,10 +132,9 @@ fn draw_entry(
     index: Option<String>,
     area: Area,
 ) -> Element {
-    let (mut words, hue) = entry_words(pen.view.player, entry);
-    if entry.state == EntryState::Proposed {
-        words.push('?');
-    }
+    let (words, hue) = entry_words(pen.view.player, entry);
+    let doubt = if entry.state == EntryState::Proposed { "?" } else { "" };
+    let words = words + doubt;
     let is_final = entry.state >= EntryState::Chosen;
     let room = area.widened(-2.0, -2.0);
     let size = pen.shape.font_size - 1.0;
@@ -149,10 +149,12 @@ fn draw_entry(
     // The tint also says that an entry is final, so the check mark is the first thing to go, and then the key.
     let checked = Phrase::new().value(&format!("{words} ✓"), hue);
     let unchecked = Phrase::new().value(&words, hue);
-    let phrase = match words.split_once('=') {
+    let phrase = match entry.command.as_ref().and_then(LogCommand::put_value) {
         _ if let Some(phrase) = detailed.find(|phrase| phrase.width(FONT_SIZE_MIN) <= room.width()) => phrase,
         _ if is_final && checked.width(pen.shape.small_font_size()) <= room.width() => checked,
-        Some((_, value)) if unchecked.width(FONT_SIZE_MIN) > room.width() => Phrase::new().value(value, hue),
+        Some(value) if unchecked.width(FONT_SIZE_MIN) > room.width() => {
+            Phrase::new().value(&format!("{value}{doubt}"), hue)
+        }
         _ => unchecked,
     };
     element("g")

@@ -97,11 +97,14 @@ impl TallyDrawing<'_> {
 
     /// Returns the beginnings of the label, longest first, such as `votes in term 2` and `votes`.
     fn labels(&self, hue: Hue) -> Vec<Phrase> {
-        let label = self.pen.view.player.names().replace_ids(&self.tally.label);
-        let words: Vec<&str> = label.split(' ').collect();
+        let names = self.pen.view.player.names();
         // The beginning of a goal, such as `to know that`, would say nothing.
-        let length_min = if words[0] == "to" { words.len() } else { 1 };
-        let lengths = (length_min..=words.len())
+        if self.tally.label.is_empty() {
+            return vec![Phrase::new().plain(&names.replace_ids(&self.tally.words()), hue)];
+        }
+        let label = names.replace_ids(&self.tally.label);
+        let words: Vec<&str> = label.split(' ').collect();
+        let lengths = (1..=words.len())
             .rev()
             .filter(|length| !JOINING_WORDS.contains(&words[length - 1]));
         lengths

@@ -93,15 +93,22 @@ impl Explanation {
 
     /// Describes what an operation wrote, such as `x=1` or `the deletion of x`.
     fn describe_write(&self, index: usize) -> String {
-        let op = self.operations[index].op();
-        match (&*self.puts(index), op) {
-            ([], KVSOperation::Delete(key)) => format!("the deletion of {key}"),
-            ([], KVSOperation::Batch(_)) if let Some(key) = self.anomaly_key_written_by(index) => {
-                format!("the deletion of {key}")
-            }
-            ([], KVSOperation::Clear) => "the deletion of all keys".into(),
-            ([], _) => format!("“{op}”"),
-            (puts, _) => list(puts.iter().map(|(key, value)| format!("{key}={value}")).collect()),
+        if let Some(deleted) = self.deleted_by(index) {
+            return format!("the deletion of {deleted}");
+        }
+        match &*self.puts(index) {
+            [] => format!("“{}”", self.operations[index].op()),
+            puts => list(puts.iter().map(|(key, value)| format!("{key}={value}")).collect()),
+        }
+    }
+
+    /// Names the keys that an operation deletes, if it stores no value.
+    fn deleted_by(&self, index: usize) -> Option<String> {
+        match (&*self.puts(index), self.operations[index].op()) {
+            ([], KVSOperation::Delete(key)) => Some(format!("{key}")),
+            ([], KVSOperation::Batch(_)) => self.anomaly_key_written_by(index).map(|key| format!("{key}")),
+            ([], KVSOperation::Clear) => Some("all keys".into()),
+            _ => None,
         }
     }
 }

@@ -235,11 +235,10 @@ impl Explanation {
 
     /// Returns a clause such as `C1's write of x=1 was confirmed`.
     fn acknowledgment(&self, write: usize) -> String {
-        let written = self.describe_write(write);
-        let what = if self.puts(write).is_empty() {
-            written.trim_start_matches("the ").into()
-        } else {
-            format!("write of {written}")
+        let what = match self.deleted_by(write) {
+            Some(deleted) => format!("deletion of {deleted}"),
+            None if self.puts(write).is_empty() => self.describe_write(write),
+            None => format!("write of {}", self.describe_write(write)),
         };
         format!("{}'s {what} was confirmed", self.client(write))
     }

@@ -6,6 +6,7 @@ use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::routing::RoutingOptions;
 use kvs_process::routing::map::ShardMap;
+use kvs_process::status::Blocked;
 use kvs_sim::{Input, Recording, Replay, WorkMeter};
 
 use super::{Access, Coping};
@@ -18,6 +19,9 @@ const CLIENTS_MAX: usize = 3;
 const SHARDS_MAX: usize = 4;
 /// A key and a value that a reader is unlikely to have used. A new key has no version that a write could conflict with.
 const UNUSED: &str = "…";
+
+/// Replaces the goal of a wait that only a trial has. Its own would name a request or a slot that doesn't exist.
+const ANY_REQUEST: &str = "complete a request";
 
 /// Tries requests, and remembers what explains their outcomes.
 pub(super) struct Trials<'a> {
@@ -182,7 +186,7 @@ impl<'a> Trials<'a> {
     }
 
     /// If a server is already stuck in the same way with a real request, takes that wait, which is on the screen, in
-    /// place of the trial's.
+    /// place of the trial's. Otherwise, leaves the trial's request out of the goal.
     fn prefer_real_wait(&self, trial: &mut Shortfall) {
         let world = self.replay.sim().world();
         let waits = waits_of(trial.server, world);
@@ -191,6 +195,8 @@ impl<'a> Trials<'a> {
         // An answer from before the fault no longer counts once the server tries again.
         if let Some(real) = shortfalls.find(|real| real.is_hopeless() == trial.is_hopeless() && !real.has_lost_voter) {
             *trial = real;
+        } else if trial.wait.blocked != Blocked::All {
+            trial.wait.goal = ANY_REQUEST.into();
         }
     }
 }

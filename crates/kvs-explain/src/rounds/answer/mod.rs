@@ -7,10 +7,11 @@ mod headline;
 mod reaction;
 mod reason;
 
+use alloc::string::String;
 use alloc::vec::Vec;
 use core::mem::discriminant;
 
-use kvs_process::message::Caption;
+use kvs_process::message::{Caption, Routine};
 use kvs_process::process::NodeId;
 use kvs_process::store::Role;
 use kvs_process::time::{Span, Time};
@@ -18,7 +19,7 @@ use kvs_sim::words::span;
 use kvs_sim::world::{MessageStatus, World};
 use kvs_sim::{Fate, Input, Recording, Replay, WAIT_MAX};
 
-use self::headline::HeadlineWriter;
+use self::headline::{HeadlineWriter, quote};
 use self::reaction::Reaction;
 use self::reason::ReasonWriter;
 use super::Episode;
@@ -168,9 +169,23 @@ impl<'a> MoveNarrator<'a> {
         }
         let time = span(time);
         match self.reactions() {
-            Some(caption) => Caption::new(format!("After {time}, {}", caption.headline)).because(caption.reason),
+            Some(caption) => Caption::new(format!("After {time}, {}", caption.headline))
+                .because(self.unseen_delivery().unwrap_or(caption.reason)),
             None => Caption::new(format!("Time moves on by {time}.")),
         }
+    }
+
+    /// Says why a message has arrived that the user hasn't delivered, if one has.
+    fn unseen_delivery(&self) -> Option<String> {
+        let received = self.lead()?.reaction.received.first()?;
+        let message = quote(received);
+        if self.lookahead.config().role(received.from) == Role::Proxy {
+            return Some(format!(
+                "{message} didn't wait for you, because a proxy only passes it on."
+            ));
+        }
+        let is_routine = received.message.label().look().routine != Routine::Never;
+        is_routine.then(|| format!("{message} didn't wait for you, because it is routine and changes nothing there."))
     }
 
     fn fault(&self) -> Caption {

@@ -117,7 +117,9 @@ impl<'a> ReasonWriter<'a> {
         let first = self.reaction.steps[0];
         // The rule for a round is about its usual course, and not about giving up.
         let steps_down = self.reaction.changes().any(|change| *change == Change::SteppedDown);
-        if !self.lookahead.follows_rules || steps_down || first.obstacle.is_some() {
+        // A client's decision already has the reason for its timeout.
+        let is_explained = self.decision().is_some() && !self.narrator.config.is_server(self.reaction.node);
+        if !self.lookahead.follows_rules || steps_down || is_explained || first.obstacle.is_some() {
             return None;
         }
         let rule_of = |message: &Transmission| Some(self.stores_caption(message, false)?.reason);

@@ -12,8 +12,9 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::fmt;
 
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
-use kvs_process::status::{Field, LogEntry, ServerStatus, ServerValues, Wait};
+use kvs_process::status::{Field, KeyLine, LogEntry, ServerStatus, ServerValues, Wait};
 use kvs_process::time::Span;
 
 use self::reported::{ReportedFieldValue, ReportedLogEntry, ReportedValues, ReportedWait, StatusHead};
@@ -153,7 +154,7 @@ impl FileState {
     }
 
     /// Returns a `key = value` line for each entry of the state's first map whose keys have the type `Key`.
-    fn key_value_lines(&self) -> Vec<String> {
+    fn key_value_lines(&self) -> Vec<KeyLine> {
         let pairs = flattened_fields(self.view())
             .into_iter()
             .find_map(|(_, part)| match part.collection()? {
@@ -162,12 +163,12 @@ impl FileState {
             });
         let Some(pairs) = pairs else { return Vec::new() };
 
-        let write = |part| Printer::without_names().terse(part, FIELD_WIDTH);
-        pairs
-            .parts()
-            .take(LINES_MAX)
-            .map(|pair| format!("{} = {}", write(pair.part(0)), write(pair.part(1))))
-            .collect()
+        let write = |part: View<'_>| Printer::without_names().terse(part, FIELD_WIDTH);
+        let line = |pair: View<'_>| {
+            let key = write(pair.part(0));
+            Some((Key::new(&key).ok()?, format!("{key} = {}", write(pair.part(1)))))
+        };
+        pairs.parts().take(LINES_MAX).filter_map(line).collect()
     }
 }
 

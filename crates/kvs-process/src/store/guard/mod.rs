@@ -22,8 +22,8 @@ use std::io::{self, Write};
 use std::panic::{self, AssertUnwindSafe};
 
 use self::activity::{CallKind, ThreadActivity};
-pub use self::panics::catch_first;
 use self::panics::catch_last;
+pub use self::panics::{catch_first, resume};
 use crate::data::CustomPart;
 use crate::process::{Event, NodeId};
 use crate::store::{CaughtPanic, ClusterConfig, Guard, Names};

@@ -13,7 +13,7 @@ use std::sync::Once;
 
 use super::activity::describe_seed;
 use super::{SEED, warn};
-use crate::data::BROKEN_CONTRACT;
+use crate::data::{BROKEN_CONTRACT, fail};
 use crate::store::CaughtPanic;
 
 std::thread_local! {
@@ -40,6 +40,17 @@ pub fn catch_first<T>(code: impl FnOnce() -> T) -> Result<T, CaughtPanic> {
         Some(first) => Err(first),
         None => result.ok_or(CaughtPanic::Unknown),
     }
+}
+
+/// Lets a caught panic go on to the next guard, with `details` after its message. It keeps its location, by which a
+/// search tells panics apart.
+pub fn resume(caught: CaughtPanic, details: &str) -> ! {
+    let (location, message) = match caught {
+        CaughtPanic::Ordinary { location, message } if IS_RECORDING.get() => (location, message + details),
+        other => fail(format!("{other}{details}")),
+    };
+    PANICS.with_borrow_mut(|panics| panics.push(CaughtPanic::Ordinary { location, message }));
+    panic::resume_unwind(Box::new(()))
 }
 
 /// Calls `code`. Returns its result (`None` if it unwinds), and all panics that occurred in it.

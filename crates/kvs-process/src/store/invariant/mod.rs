@@ -97,8 +97,21 @@ pub struct InvariantViolation {
     pub node: Option<NodeId>,
     /// A description, with the keys, values and requests involved.
     pub description: String,
-    /// Whether a user's code has written the description.
-    pub is_user_written: bool,
+    /// The code that has written the description.
+    pub origin: Origin,
+}
+
+/// The code that has written the description of a violation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Origin {
+    /// A check of this project.
+    Check,
+    /// An invariant of a user's process. The description has its name.
+    UserInvariant,
+    /// A panic at this place in a user's code.
+    Panic(String),
+    /// Any other code of a user.
+    UserCode,
 }
 
 impl InvariantViolation {
@@ -118,7 +131,7 @@ pub fn violated(name: &'static str, description: String) -> InvariantResult {
         name,
         node: None,
         description,
-        is_user_written: false,
+        origin: Origin::Check,
     })
 }
 

@@ -46,7 +46,7 @@ impl WorkLimit {
     }
 
     pub(super) fn has_caused(violation: &Violation) -> bool {
-        violation.name() == OUT_OF_WORK && !violation.is_user_written
+        violation.name() == OUT_OF_WORK && !violation.is_user_written()
     }
 }
 

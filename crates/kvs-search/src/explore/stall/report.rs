@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use kvs_process::data::{SortedMap, SortedSet};
 use kvs_process::process::NodeId;
 use kvs_process::store::Names;
-use kvs_process::store::invariant::WorldEvent;
+use kvs_process::store::invariant::{Origin, WorldEvent};
 use kvs_process::time::{Span, Time};
 use kvs_sim::check::{Property, Violation};
 use kvs_sim::words::list;
@@ -50,7 +50,7 @@ pub(super) fn counterexample(trial: &Trial, stall: &Stall) -> Counterexample {
     match stall {
         Stall::Requests { failed, .. } => violation.operations.push(failed[0]),
         Stall::EndlessMessages(index) => violation.operations.push(*index),
-        Stall::Condition(_) => violation.is_user_written = true,
+        Stall::Condition(_) => violation.origin = Origin::UserCode,
     }
 
     let mut recording = runner.recording().clone();

@@ -192,7 +192,7 @@ impl Invariants {
 fn to_violation(violated: InvariantViolation, checked_node: Option<NodeId>) -> Violation {
     Violation {
         node: violated.node.or(checked_node).filter(|node| *node != NodeId::OUTSIDE),
-        is_user_written: violated.is_user_written,
+        origin: violated.origin,
         ..Violation::invariant(violated.name, violated.description)
     }
 }

@@ -65,7 +65,10 @@ impl<'a> Deliveries<'a> {
             if is_repeat && is_setup {
                 continue;
             }
-            let label = ArrowLabel::new(words.clone(), !is_setup && !is_repeat);
+            let mut label = ArrowLabel::new(words.clone(), !is_setup && !is_repeat);
+            if *words == message_words(arrow.flight.message) {
+                label = label.or_kind_of(arrow.flight.message);
+            }
             let is_placed = arrow.label(self.grid, canvas, &label);
             if is_placed {
                 labeled.push((from, sent, words));
@@ -138,12 +141,11 @@ impl<'a> Deliveries<'a> {
 
         // If the receiver has moved on to a later term, label the message with its stale term instead of its contents.
         if let Some(term) = term
-            && !label.is_empty()
+            && !involves_client
             && let Some(receiver_term) = self.server_term(flight.to, Stamp::start_of(arrival.time))
             && term < receiver_term
         {
-            let name = label.split(": ").next().unwrap_or_default();
-            label = format!("{name} ({term})");
+            label = format!("{} ({term})", message.kind());
         }
 
         let has_arrived_before = copies()

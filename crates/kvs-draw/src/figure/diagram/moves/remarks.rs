@@ -81,10 +81,8 @@ impl Remarks<'_> {
             };
             let mut text = format!("{speaker}“{}”", mark.0);
             // The caption has the reason, too, so it can go if there is no room for it.
-            if text_width(ASIDE, &text) > canvas.width
-                && let Some((decision, _)) = mark.0.split_once(", because ")
-            {
-                text = format!("{speaker}“{decision}”");
+            if text_width(ASIDE, &text) > canvas.width {
+                text = format!("{speaker}“{}”", mark.decision());
             }
             if !canvas.has_text(&text)
                 && let Some(on_line) = self.grid.point_on_line(node, at)

@@ -105,11 +105,8 @@ pub(super) fn draw_marks(run: RunView<'_>, grid: &Grid, canvas: &mut Canvas, mar
             continue;
         }
 
-        // If the whole text is too wide, leave out the reason.
-        let text = match mark.0.split_once(", because ") {
-            Some((decision, _)) if text_width(PLAIN, mark.0) > canvas.width / 2.0 => decision,
-            _ => mark.0,
-        };
+        let is_too_wide = text_width(PLAIN, mark.0) > canvas.width / 2.0;
+        let text = if is_too_wide { mark.decision() } else { mark.0 };
         if !canvas.has_text(text)
             && let Some(on_line) = grid.point_on_line(node, at)
         {

@@ -60,7 +60,7 @@ impl<'a> Traffic<'a> {
         let is_lost = flight.loss.is_some();
         let same_sender = self.messages.iter().filter(|(other, _)| other.from == flight.from);
         let mut earlier_requests = same_sender.filter_map(|(other, _)| other.message.as_request());
-        if self.is_in_setup(flight) {
+        if self.is_in_setup(flight) || (self.run.hides_no_ops() && pill_of(message).is_no_op) {
             return None;
         }
         if flight.is_duplicate {
@@ -101,11 +101,15 @@ impl<'a> Traffic<'a> {
         let repeated = labels.rfind(|(other, label)| {
             label.wordings[0] == text || (self.selection.is_crowded && other.message.kind() == message.kind())
         });
-        match repeated {
-            None => needed(text),
-            Some((other, _)) if other.sent == flight.sent || self.selection.is_crowded => None,
-            Some(_) => Some(ArrowLabel::new(text, false)),
+        let label = match repeated {
+            Some((other, _)) if other.sent == flight.sent || self.selection.is_crowded => return None,
+            _ => ArrowLabel::new(text, repeated.is_none()),
+        };
+        // The kind is only a short form of a label that begins with it, and a store's own pill doesn't.
+        if self.run.options.mode.is_debugger() || message.label().pill().is_none() {
+            return Some(label.or_kind_of(message));
         }
+        Some(label)
     }
 
     /// Whether a message between servers arrives before the scene begins.
@@ -131,15 +135,10 @@ impl<'a> Traffic<'a> {
 
     fn words(&self, flight: &TracedFlight<'_>) -> String {
         // The debugger stands beside code, which knows a message by its kind.
-        let text = if self.run.options.mode.is_debugger() {
+        if self.run.options.mode.is_debugger() {
             message_words(flight.message)
         } else {
             pill_of(flight.message).text
-        };
-        if self.run.hides_no_ops() {
-            text.replace(": no-op", "").replace(" no-op", "")
-        } else {
-            text
         }
     }
 

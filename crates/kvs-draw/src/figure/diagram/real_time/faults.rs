@@ -67,13 +67,7 @@ impl FaultShading<'_> {
                 FaultTarget::Node(node) => {
                     canvas.describe(&format!("{}: {}", self.run.name(node), fault.description));
                     let line = self.grid.across(node);
-                    self.shade(
-                        canvas,
-                        fault,
-                        line.as_slice(),
-                        SHADING_HALF_THICKNESS,
-                        fault.first_word(),
-                    );
+                    self.shade(canvas, fault, line.as_slice(), SHADING_HALF_THICKNESS, fault.one_word());
                 }
                 FaultTarget::Links(links) => {
                     canvas.describe(&fault.description);
