@@ -197,7 +197,7 @@ fn a_write_that_is_held_back_is_not_called_missing() {
 
     let narration = reader.watch("Alice: put pin=9");
 
-    assert_contains(&narration, "A newer write is held back on BerlinA");
+    assert_contains(&narration, "A newer write is stored on BerlinA");
 }
 
 const ONLY_PROXY: &str = "this one proxy, so it is a single point of failure";

@@ -61,7 +61,9 @@ fn last_copies(restart: &Step, peers: &[&ServerState]) -> Option<String> {
             continue;
         };
         let [value] = lost.values() else { continue };
-        let is_copy = |other: &Shown| other.name == lost.name && other.values().contains(value);
+        // A peer that holds a newer value back may still show this one.
+        let is_copy =
+            |other: &Shown| other.name == lost.name && (other.values().contains(value) || other.is_held_back());
         let may_have = |peer: &&ServerState| peer.values.as_ref().is_none_or(|keys| keys.iter().any(is_copy));
         if !peers.iter().any(may_have) && values.len() < VALUES_MAX {
             values.push(format!("`{} = {value}`", lost.name));

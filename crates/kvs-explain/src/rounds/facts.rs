@@ -8,7 +8,7 @@ use kvs_process::status::{Blocked, EntryState, ServerRole, Term, Wait};
 
 use super::lookahead::Lookahead;
 use super::selection::Draft;
-use crate::events::{Absence, Change, Shortfall, Step, When};
+use crate::events::{Absence, Change, Shortfall, Step, Transmission, When};
 
 /// A claim about the run at one of its steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,6 +64,11 @@ impl<'a> FactFinder<'a> {
             losses.extend(loss.map(|loss| (&messages[member.message], loss)));
         }
         let sender = messages[lead].from;
+        // A round may also hold the heartbeats of another shard.
+        let shard_of = |sent: &Transmission| [sent.from, sent.to].map(|node| self.lookahead.config().shard_index(node));
+        if let [Some(shard), _] | [_, Some(shard)] = shard_of(&messages[lead]) {
+            losses.retain(|(sent, _)| shard_of(sent).contains(&Some(shard)) || shard_of(sent).contains(&None));
+        }
         if losses.iter().any(|(sent, _)| sent.from == sender) {
             losses.retain(|(sent, _)| sent.from == sender);
         }

@@ -39,6 +39,8 @@ pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
                 };
             }
             Fact::Lacks(lack) if lack.is_hopeless() => {
+                // The loss of an answer is told from the side of the server that waits for it.
+                absent.retain(|(node, _)| *node != lack.server);
                 // "So" follows from all servers that are out of reach, also from those whose answers are lost later.
                 for (node, why) in &lack.absent {
                     if absent.iter().all(|(other, _)| other != node) {
@@ -85,6 +87,8 @@ fn sentence(fact: &Fact, narrator: &Narrator<'_>) -> String {
         Fact::AnswersAlone(_) if narrator.config.shard_size() == Some(1) => {
             "The other shards have no say in it.".into()
         }
+        // Such a store answers at once only if its view has no backup, or by an option.
+        Fact::AnswersAlone(_) if narrator.config.replication().waits_for_all() => String::new(),
         Fact::AnswersAlone(_) => "It answers at once, without waiting for another server.".into(),
         Fact::Owns(_, key) => format!("The hash of “{key}” picks this server's shard."),
         Fact::Lost { .. } => String::new(),

@@ -118,6 +118,11 @@ impl Reader {
         let nodes: Vec<NodeId> = self.player.world().node_ids().filter(|node| *node != server).collect();
         let other = self.pick(&nodes);
         let world = self.player.world();
+        if let Some(crashed) = world.node_ids().find(|node| !world.is_up(*node))
+            && self.random.choose(4) == 0
+        {
+            return Input::Restart(crashed);
+        }
         match self.random.choose(20) {
             0..3 if world.is_up(server) => Input::Crash(server),
             0..3 => Input::Restart(server),

@@ -36,7 +36,7 @@ impl Wording for Message {
     fn caption(&self, round: &RoundContext<'_>) -> Option<Caption> {
         let RoundContext { sender, receiver, .. } = *round;
         Some(match self {
-            Self::HealthCheck(_) => Caption::new(format!("{sender} first asks whether {receiver} is up."))
+            Self::HealthCheck(_) => Caption::new(format!("{sender} asks whether {receiver} is up."))
                 .because("A write goes to only one replica, or it could take effect twice."),
             Self::Healthy(_) => Caption::new(format!("{sender} tells {receiver} that it is up."))
                 .because("The first replica that replies gets the write."),

@@ -205,13 +205,13 @@ impl RequestWatch<'_> {
         servers.dedup();
         // If a timer or a retry has brought the reply, the server may have asked others in the meantime.
         let is_one_round_trip = self.messages(log).map(|sent| sent.is_retry).eq([false, false]);
-        let gets_request = |server| {
+        let passes_on = |from, to| {
             self.messages(log)
-                .any(|sent| sent.to == server && sent.carries_request())
+                .any(|sent| sent.from == from && sent.to == to && sent.carries_request())
         };
         match servers[..] {
             [only] if is_one_round_trip => Some(Basis::Alone(only)),
-            [entry, owner, exit] if entry == exit && gets_request(owner) => Some(Basis::Forwarded(entry, owner)),
+            [entry, owner, exit] if entry == exit && passes_on(entry, owner) => Some(Basis::Forwarded(entry, owner)),
             _ => None,
         }
     }

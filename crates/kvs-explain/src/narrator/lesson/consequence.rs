@@ -98,7 +98,7 @@ pub(super) fn cause(consequence: &Consequence, narrator: &Narrator<'_>, world: &
             let why = match explain_disagreement(groups, restarted, narrator, world) {
                 Some(fault) => fault,
                 None if !holding_back.is_empty() => format!(
-                    "A newer write is held back on {}, until its causes arrive.",
+                    "A newer write is stored on {}, but hidden from other clients until its causes arrive.",
                     narrator.name_all(holding_back)
                 ),
                 None if *is_rumor_dead => "The rumor has died: no replica spreads it anymore.".into(),

@@ -102,7 +102,7 @@ fn abilities(of_client: &[Access]) -> String {
         } else if can_read || can_write {
             format!("{words} {}", list(keys))
         } else {
-            format!("{words} for keys such as {}", list(keys))
+            format!("{words} for {}", keys.join(" or "))
         });
     }
     let has_but = of_client.iter().any(|access| access.can_read != access.can_write);

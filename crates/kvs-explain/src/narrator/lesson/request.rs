@@ -84,7 +84,7 @@ fn delay(delay: &Delay, request: &RequestEnding, narrator: &Narrator<'_>) -> Str
         ),
         Delay::Obstacle(_, Obstacle::Unreachable { from, to, .. }) => {
             format!(
-                "At first, {} couldn't reach {}.",
+                "{} couldn't reach {}, which delayed the request.",
                 narrator.name(*from),
                 narrator.name(*to)
             )
@@ -107,6 +107,7 @@ fn basis(basis: &Basis, narrator: &Narrator<'_>) -> String {
         Basis::Timeout(server, timer) => format!("{} {}.", narrator.name(*server), timer.label()),
         Basis::Wait(server, wait) => waits::needed(wait, *server, narrator),
         Basis::HiddenWrite(server, wait) => waits::need(wait, *server, narrator) + ".",
+        Basis::Alone(_) if narrator.config.servers == 1 => String::new(),
         Basis::Alone(server) => format!("{} replied without waiting for another server.", narrator.name(*server)),
         Basis::Forwarded(entry, owner) => {
             format!(
@@ -120,6 +121,7 @@ fn basis(basis: &Basis, narrator: &Narrator<'_>) -> String {
 
 fn spread(spread: &Spread, narrator: &Narrator<'_>) -> String {
     match spread {
+        Spread::Complete { after, .. } if *after < Span::from_ms(1) => String::new(),
         Spread::Complete {
             after,
             is_executed,
@@ -185,12 +187,13 @@ fn silence(
         let can_be_repaired = found
             .is_some_and(|found| found.obstacle.is_lasting() && found.circumstance != Some(Circumstance::BeyondRepair));
         let condition = if can_be_repaired { "Without a repair, " } else { "" };
-        let when = if request.began > request.called {
-            format!("{} after the request before it has ended", span(wait))
+        let queue = if request.began > request.called {
+            "waits for the earlier request, and then "
         } else {
-            format!("after {}", span(wait))
+            ""
         };
-        narration.add(Topic::Cost, format!("{condition}{client} gives up {when}."));
+        let text = format!("{condition}{client} {queue}gives up after {}.", span(wait));
+        narration.add(Topic::Cost, text);
     }
     narration
 }

@@ -271,7 +271,13 @@ impl<'a> ReasonWriter<'a> {
             }
         }
         let absent = Absence::among(&unreached, self.reaction.node, self.world());
-        (!absent.is_empty()).then(|| waits::absences(&absent, self.narrator))
+        if absent.is_empty() {
+            return None;
+        }
+        let Reaction { received, sent, .. } = self.reaction;
+        let is_lost_answer = matches!((&received[..], &sent[..]), ([question], [answer]) if answer.to == question.from);
+        let fate = if is_lost_answer { "The answer is lost." } else { "" };
+        Some(join([fate, &waits::absences(&absent, self.narrator)]))
     }
 
     /// Returns the wait that the reaction has left open, if that is news.

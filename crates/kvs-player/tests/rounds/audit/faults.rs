@@ -120,7 +120,9 @@ impl Audit<'_> {
             let holds = self.has_access(&[clients, keys], can_read, can_write)?;
             return Some(holds && self.holds(&format!("{clients} can{clause}.")));
         }
-        let keys: Vec<&str> = items(rest.trim_start_matches(" for keys such as").trim()).collect();
+        let keys: Vec<&str> = items(rest.trim_start_matches(" for").trim())
+            .flat_map(|keys| keys.split(" or "))
+            .collect();
 
         let is_named = |trial: &&Trial| rest.is_empty() || keys.contains(&&*format!("`{}`", trial.key));
         let is_as_told = |trial: &Trial| trial.read.outcome.is_success() == can_read && trial.can_write() == can_write;

@@ -3,9 +3,11 @@
 //! The audit shares no code with the explanations, and doesn't look at their facts. Each kind of sentence has a
 //! template with its check. A sentence without a template fails, so a new one can't go unchecked.
 
+mod choices;
 mod evidence;
 mod faults;
 mod moves;
+mod past;
 mod reach;
 mod requests;
 mod rounds;

@@ -1,7 +1,6 @@
 //! The answers to moves by hand, each compared with the events of its instant.
 //!
-//! An answer also quotes a store's own rules, which have no template. So this checks each claim that it recognizes, and
-//! demands that each kind of claim comes up.
+//! Each sentence must make a known claim, or be in the store's own words.
 
 use std::collections::BTreeSet;
 
@@ -14,13 +13,14 @@ use kvs_process::status::Wait;
 use kvs_process::time::Time;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::{MessageStatus, World};
-use kvs_sim::{Operation, Runner, TraceEvent};
+use kvs_sim::{Operation, Runner, Trace, TraceEvent};
 
 use super::evidence::Evidence;
+use super::past::Past;
 use super::reach::{helpers, is_count};
 use super::requests::is_span;
 use super::stretch::{Claim, Step, Stretch, has_pill};
-use super::{Audit, items};
+use super::{Audit, choices, items};
 use crate::effort::effort;
 use crate::rounds::facts::{absence, waits};
 use crate::rounds::random_play::{play_by_hand, stores};
@@ -75,12 +75,58 @@ const CLAIMS: &[Claim] = &[
             Some(own.any(|(_, to, _)| contents(it.before(), to) == contents(it.after(), to)))
         },
     ),
+    (
+        "* sends one request at a time, and the last has no reply yet.",
+        |it, _| Some(!it.after().node(it.subject?).as_client()?.is_idle()),
+    ),
+    ("* get “*” from *", |it, parts| {
+        let (sender, pill) = (it.first_node(parts[2]), parts[1].split('”').next()?);
+        let gets_it = |name| {
+            let mut delivered = it.delivered();
+            delivered.any(|(from, to, message)| {
+                sender.is_none_or(|sender| sender == from) && Some(to) == it.audit.node(name) && has_pill(message, pill)
+            })
+        };
+        Some(
+            items(parts[0])
+                .filter(|name| it.audit.node(name).is_some())
+                .all(gets_it),
+        )
+    }),
+    ("To *, * needs *.", |it, parts| {
+        // The ending of a read tells of a wait at the moment of the reply.
+        Some(it.has_goal(parts)? || it.audit.text.contains(" reads `"))
+    }),
+    ("The message from * to * is held back.", |it, parts| {
+        let ends = (it.audit.node(parts[0])?, it.audit.node(parts[1])?);
+        let mut in_flight = it.after().in_flight().into_iter();
+        Some(in_flight.any(|(_, _, envelope)| (envelope.from, envelope.to) == ends))
+    }),
+    ("The answer is lost.", |it, _| {
+        let in_flight = it.after().in_flight();
+        let mut envelopes = in_flight.iter().map(|(.., envelope)| envelope);
+        Some(envelopes.all(|envelope| Some(envelope.from) != it.subject || envelope.sent < it.after().now()))
+    }),
     ("*'s request has to wait.", |it, _| {
         Some(it.sent().all(|(from, ..)| Some(from) != it.subject))
     }),
     ("*'s write is confirmed*", |it, _| {
         let (operation, outcome) = it.ending()?;
         Some(outcome.is_success() && !operation.op().puts().is_empty())
+    }),
+    ("* gives up.", |it, _| Some(*it.ending()?.1 == Outcome::Unavailable)),
+    ("* gives up: the outcome of the write is unknown.", |it, _| {
+        Some(*it.ending()?.1 == Outcome::Maybe)
+    }),
+    ("* sends “*” and * other messages.", |it, parts| {
+        let own = it.sent().filter(|(from, ..)| Some(*from) == it.subject);
+        Some(own.count() > parts[2].rsplit(' ').next()?.parse().ok()?)
+    }),
+    ("* get* “*” and * other messages*", |it, parts| {
+        let own = it.delivered().filter(|(_, to, _)| Some(*to) == it.subject);
+        // The stars may also span a clause about what the node sends.
+        let is_one_list = !parts[2].contains('”') && !parts[3].contains('”');
+        Some(!is_one_list || own.count() > parts[3].parse().ok()?)
     }),
     ("* reads `*`*", |it, parts| {
         let (_, Outcome::Ok(response)) = it.ending()? else {
@@ -163,6 +209,18 @@ impl Stretch<'_> {
     fn are_absent(&self, words: &str, why: Absence) -> Option<bool> {
         let names = words.rsplit("because ").next()?;
         let mut named = items(names).filter_map(|name| self.audit.node(name));
+        // A disagreement is about no node in particular.
+        if self.audit.text.contains("replicas disagree") {
+            let is_absent = |node| {
+                self.servers()
+                    .any(|asker| absence(self.after(), asker, node) == Some(why))
+            };
+            let is_absent_for_subject = |node| {
+                self.subject
+                    .is_some_and(|asker| absence(self.after(), asker, node) == Some(why))
+            };
+            return Some(named.all(|node| is_absent(node) || is_absent_for_subject(node)));
+        }
         let asker = match words.split_once(" can't ") {
             Some((before, _)) => self.audit.node(before.rsplit(' ').next()?)?,
             None => self.subject?,
@@ -172,13 +230,24 @@ impl Stretch<'_> {
 }
 
 /// Checks the latest move. `runner` is at the end of the move before.
-fn false_sentences(player: &Player, runner: &mut Runner, used: &mut BTreeSet<&'static str>) -> Vec<String> {
+fn false_sentences(
+    player: &Player,
+    runner: &mut Runner,
+    past: &mut Past,
+    used: &mut BTreeSet<&'static str>,
+) -> Vec<String> {
     assert!(runner.follow(player.recording()));
-    runner.advance_to(Time::from_us(player.now().as_us() - 1), &mut ());
+    let mut pause = Trace::default();
+    runner.advance_to(Time::from_us(player.now().as_us() - 1), &mut pause);
     let steps = Step::record(runner, |runner| runner.has_step_by(player.now()));
+    for entry in pause.entries() {
+        past.add_event(&entry.event, player.names());
+    }
+    past.add_steps(&steps, player.names());
 
-    let text = player.narration().unwrap().caption();
-    let text = format!("{} {}", text.headline, text.reason);
+    let narration = player.narration().unwrap();
+    let insight = narration.insight().map_or("", |(insight, _)| insight);
+    let text = format!("{narration} {insight}");
     let mut last_move = Stretch {
         audit: Audit {
             player,
@@ -188,13 +257,14 @@ fn false_sentences(player: &Player, runner: &mut Runner, used: &mut BTreeSet<&'s
             used,
         },
         steps: &steps,
+        past,
         flights: &[],
         subject: None,
     };
 
     let mut wrong = Vec::new();
-    for sentence in text.split_inclusive(". ").map(str::trim) {
-        for claim in last_move.false_claims(sentence, CLAIMS) {
+    for sentence in text.trim().split_inclusive(". ").map(str::trim) {
+        for claim in last_move.false_claims(sentence, &[CLAIMS, choices::CLAIMS]) {
             let schedule = Schedule::from_recording(player.recording());
             wrong.push(format!("FALSE: {claim}\nin: {text}\n{schedule}"));
         }
@@ -208,10 +278,14 @@ fn each_claim_in_the_answer_to_a_move_is_true() {
     let mut wrong = Vec::new();
     for store in stores() {
         for seed in 0..effort(4, 20) {
-            let mut runner = None;
+            let (mut runner, mut past) = (None, Past::default());
             play_by_hand(store, seed, |player| match &mut runner {
-                Some(runner) => wrong.extend(false_sentences(player, runner, &mut used)),
-                None => runner = Some(Runner::until(player.recording().clone(), player.now())),
+                Some(runner) => wrong.extend(false_sentences(player, runner, &mut past, &mut used)),
+                None => {
+                    let first = runner.insert(Runner::new(player.recording().clone(), &mut ()));
+                    let steps = Step::record(first, |first| first.has_step_by(player.now()));
+                    past.add_steps(&steps, player.names());
+                }
             });
         }
     }

@@ -60,17 +60,18 @@ pub(super) const TEMPLATES: &[Template] = &[
         let has_fault = world.cuts().next().is_some() || world.node_ids().any(|node| !world.is_up(node));
         Some(has_fault && audit.clause_holds(parts[0]))
     }),
+    (
+        "* waits for the earlier request, and then gives up after *.",
+        |audit, parts| audit.gives_up(parts, true),
+    ),
     ("* gives up after *.", |audit, parts| audit.gives_up(parts, false)),
-    ("* gives up * after the request before it has ended.", |audit, parts| {
-        audit.gives_up(parts, true)
-    }),
     ("The request had to wait until * had taken over.", |audit, parts| {
         let (request, server) = (audit.request()?, audit.node(parts[0])?);
         let leads = |state: &Sim| state.world().is_up(server) && state.world().node(server).status().leads;
         let is_elected = request.was_queued || !request.states.iter().all(leads);
         Some(is_elected && request.states.iter().any(leads) && request.senders().contains(&server))
     }),
-    ("At first, * couldn't reach *.", |audit, parts| {
+    ("* couldn't reach *, which delayed the request.", |audit, parts| {
         Some(audit.request()?.has_lost(audit.node(parts[0])?, audit.node(parts[1])?))
     }),
     ("At first, * couldn't get *.", |audit, parts| {

@@ -1,7 +1,7 @@
 //! The captions of rounds, each compared with the steps during which its messages travel.
 //!
-//! A headline must make a known claim, or be the store's own words for one of the round's messages. A reason may also
-//! be one of the store's rules, which have no template.
+//! Each sentence must make a known claim, or be in the store's own words. A headline in those words must fit one of the
+//! round's own messages.
 
 use std::collections::BTreeSet;
 
@@ -15,10 +15,11 @@ use kvs_process::process::NodeId;
 use kvs_process::status::Wait;
 use kvs_process::store::Role;
 use kvs_sim::schedule::Schedule;
-use kvs_sim::world::World;
+use kvs_sim::world::{MessageStatus, World};
 use kvs_sim::{Input, Runner, TraceEvent};
 
 use super::evidence::Evidence;
+use super::past::Past;
 use super::reach::is_hopeless;
 use super::stretch::{self, Claim, Step, Stretch, has_pill};
 use super::{Audit, items, parts};
@@ -27,176 +28,204 @@ use crate::rounds::facts::absence;
 use crate::rounds::random_play::{play, stores};
 
 /// Some kinds of claims only come up with more seeds.
-const UNUSED_MAX: usize = 4;
+const UNUSED_MAX: usize = 8;
 
-const CLAIMS: &[Claim] = &[
-    ("Time runs again.", |it, _| Some(!it.audit.player.is_by_hand())),
-    ("Time stands still, and messages are delivered by hand.", |it, _| {
-        Some(matches!(it.input(), Some(Input::ByHand(true))))
-    }),
-    ("* times out*", |it, _| Some(it.has_timer_fired(it.subject?))),
-    ("*'s `*` timer fires.", |it, _| Some(it.has_timer_fired(it.subject?))),
-    ("* times out, and takes over.", |it, _| it.ever(|status| status.leads)),
-    ("* sends * = * to *.", |it, parts| {
-        let (server, _) = parts[3].split_once(", and expects").unwrap_or((parts[3], ""));
-        let (key, value) = (Key::abridged(parts[1]), Value::abridged(parts[2]));
-        it.has_request(server, |op| op.puts() == [(&key, &value)])
-    }),
-    ("* sends a read of * to *.", |it, parts| {
-        it.has_request(parts[2], |op| *op == KVSOperation::Get(Key::abridged(parts[1])))
-    }),
-    ("* sends a delete of * to *.", |it, parts| {
-        it.has_request(parts[2], |op| *op == KVSOperation::Delete(Key::abridged(parts[1])))
-    }),
-    ("* asks * for a timestamp.", |it, parts| {
-        it.has_request(parts[1], |_| true)
-    }),
-    ("* gives * timestamp *.", |it, parts| {
-        it.has_reply(parts[1], |result| {
-            result.to_string() == format!("timestamp {}", parts[2])
-        })
-    }),
-    ("* asks * for * as of timestamp *.", |it, parts| it.has_command(parts)),
-    ("* asks * to lock * for *.", |it, parts| it.has_command(parts)),
-    ("* tells * to commit * at timestamp *.", |it, parts| {
-        it.has_command(parts)
-    }),
-    ("* tells * to roll back *.", |it, parts| it.has_command(parts)),
-    ("* asks * what has become of transaction *.", |it, parts| {
-        it.has_request(parts[1], |_| true)
-    }),
-    ("* locks * for *.", |it, parts| {
-        it.has_reply(parts[2], |result| {
-            *result == KVSResponse::Transaction(TransactionReply::Prewritten)
-        })
-    }),
-    ("* tells * that *.", |it, _| {
-        Some(it.flights.iter().any(|flight| Some(flight.from) == it.subject))
-    }),
-    ("* gets no reply, and switches to *.", |it, parts| {
-        Some(it.has_request(parts[1], |_| true)? && it.has_timer_fired(it.subject?))
-    }),
-    ("* is still waiting, and tries *.", |it, parts| {
-        Some(it.has_request(parts[1], |_| true)? && it.has_timer_fired(it.subject?))
-    }),
-    ("* tries *.", |it, parts| {
-        let is_server = it.audit.node(parts[1]).is_some();
-        Some(!is_server || it.has_request(parts[1], |_| true)?)
-    }),
-    ("* confirms *'s write*.", |it, parts| {
-        it.has_reply(parts[1], |result| match result {
-            KVSResponse::PutAt(version) => parts[2] == format!(" as version {version}"),
-            result => *result == KVSResponse::PutOk,
-        })
-    }),
-    ("* confirms *'s delete.", |it, parts| {
-        it.has_reply(parts[1], |result| *result == KVSResponse::DeleteOk)
-    }),
-    ("* refuses *'s request.", |it, parts| {
-        it.has_reply(parts[1], |result| result.refusal().is_some())
-    }),
-    ("* tells * that * has no value.", |it, parts| {
-        it.has_reply(parts[1], |result| result.values() == Some(&[]))
-    }),
-    ("* tells * that * is *.", |it, parts| {
-        let is_told = |result: &KVSResponse| match result {
-            KVSResponse::GetAt(found) => {
-                let with_version = format!("{}, in version {}", found.value, found.version);
-                parts[3] == found.value.as_str() || parts[3] == with_version
-            }
-            KVSResponse::Transaction(_) => true,
-            result => result.to_string() == parts[3],
-        };
-        // Servers tell each other things, too.
-        let is_client = it
-            .audit
-            .node(parts[1])
-            .is_some_and(|node| !it.servers().any(|server| server == node));
-        Some(!is_client || it.has_reply(parts[1], is_told)?)
-    }),
-    ("* tells * to ask * instead.", |it, parts| {
-        it.has_redirect(parts[1], it.audit.node(parts[2]))
-    }),
-    ("* tells * to try another server.", |it, parts| {
-        it.has_redirect(parts[1], None)
-    }),
-    ("* passes the request on to *.", |it, parts| {
-        Some(it.flights.iter().any(|flight| it.is_broadcast(flight, parts[1])))
-    }),
-    ("* sends `*` to *.", |it, parts| {
-        Some(it.flights.iter().any(|flight| it.is_broadcast(flight, parts[2])))
-    }),
-    ("* sent “*” just before its crash.", |it, parts| {
-        let sender = it.subject?;
-        let is_it = |flight: &Flight| flight.from == sender && has_pill(&flight.message, parts[1]);
-        Some(it.flights.iter().any(is_it) && it.states().any(|world| !world.is_up(sender)))
-    }),
-    ("* answers * with “*”.", |it, parts| {
-        let mut flights = it.flights_to(parts[1])?;
-        Some(flights.any(|flight| has_pill(&flight.message, parts[2]) && flight.loss.is_some()))
-    }),
-    ("One server holds the only copy.", |it, _| {
-        Some(it.servers().count() == 1)
-    }),
-    ("A client only needs to know the proxy.", |it, _| {
-        let config = it.audit.player.config();
-        Some(it.flights.iter().any(|flight| config.role(flight.to) == Role::Proxy))
-    }),
-    ("The other shards have no say in it.", |it, _| {
-        Some(it.audit.player.config().sharding.is_some())
-    }),
-    ("The hash of “*” picks this server's shard.", |it, parts| {
-        let mut requests = it.flights.iter().filter_map(|flight| flight.message.as_request());
-        Some(requests.any(|request| request.op.key() == Some(&Key::abridged(parts[0]))))
-    }),
-    ("So * can't get *.", |it, parts| it.has_need(parts, is_hopeless)),
-    ("But * are enough.", |it, parts| {
-        let is_enough = |server| {
-            let name = it.audit.player.names().name(server);
-            it.has_need(&[name, parts[0]], |wait, server, world| {
-                !is_hopeless(wait, server, world)
+const CLAIMS: &[Claim] =
+    &[
+        ("Time runs again.", |it, _| Some(!it.audit.player.is_by_hand())),
+        ("Time stands still, and messages are delivered by hand.", |it, _| {
+            Some(matches!(it.input(), Some(Input::ByHand(true))))
+        }),
+        ("* times out*", |it, _| Some(it.has_timer_fired(it.subject?))),
+        ("*'s `*` timer fires.", |it, _| Some(it.has_timer_fired(it.subject?))),
+        ("* times out, and takes over.", |it, _| it.ever(|status| status.leads)),
+        ("* sends * = * to *.", |it, parts| {
+            let (server, _) = parts[3].split_once(", and expects").unwrap_or((parts[3], ""));
+            let (key, value) = (Key::abridged(parts[1]), Value::abridged(parts[2]));
+            it.has_request(server, |op| op.puts() == [(&key, &value)])
+        }),
+        ("* sends a read of * to *.", |it, parts| {
+            it.has_request(parts[2], |op| *op == KVSOperation::Get(Key::abridged(parts[1])))
+        }),
+        ("* sends a delete of * to *.", |it, parts| {
+            it.has_request(parts[2], |op| *op == KVSOperation::Delete(Key::abridged(parts[1])))
+        }),
+        ("* asks * for a timestamp.", |it, parts| {
+            it.has_request(parts[1], |_| true)
+        }),
+        ("* gives * timestamp *.", |it, parts| {
+            it.has_reply(parts[1], |result| {
+                result.to_string() == format!("timestamp {}", parts[2])
             })
-        };
-        Some(it.servers().any(|server| is_enough(server) == Some(true)))
-    }),
-    ("To *, * needs *.", |it, parts| it.has_goal(parts)),
-    ("To *, * needed *.", |it, parts| it.has_goal(parts)),
-    ("* is the *.", |it, parts| {
-        let is_server = it.audit.node(parts[0]).is_some();
-        let has_role = |status: kvs_process::status::ServerStatus<'_>| {
-            status.leads && status.role.is_some_and(|role| role.name() == parts[1])
-        };
-        Some(!is_server || it.ever(has_role)?)
-    }),
-    (
-        "* still acts as *, because it hasn't heard that * has taken over.",
-        |it, parts| {
-            let (old, new) = (it.subject?, it.audit.node(parts[2])?);
-            Some(it.states().any(|world| {
-                let [old, new] = [old, new].map(|leader| world.node(leader).status());
-                old.leads && new.leads && old.term < new.term
+        }),
+        ("* asks * for * as of timestamp *.", |it, parts| it.has_command(parts)),
+        ("* asks * to lock * for *.", |it, parts| it.has_command(parts)),
+        ("* tells * to commit * at timestamp *.", |it, parts| {
+            it.has_command(parts)
+        }),
+        ("* tells * to roll back *.", |it, parts| it.has_command(parts)),
+        ("* asks * what has become of transaction *.", |it, parts| {
+            it.has_request(parts[1], |_| true)
+        }),
+        ("* locks * for *.", |it, parts| {
+            it.has_reply(parts[2], |result| {
+                *result == KVSResponse::Transaction(TransactionReply::Prewritten)
+            })
+        }),
+        ("* tells * that *.", |it, _| {
+            Some(it.flights.iter().any(|flight| Some(flight.from) == it.subject))
+        }),
+        ("* gets no reply, and switches to *.", |it, parts| {
+            Some(it.has_request(parts[1], |_| true)? && it.has_timer_fired(it.subject?))
+        }),
+        ("* is still waiting, and tries *.", |it, parts| {
+            Some(it.has_request(parts[1], |_| true)? && it.has_timer_fired(it.subject?))
+        }),
+        ("* tries *.", |it, parts| {
+            let is_server = it.audit.node(parts[1]).is_some();
+            Some(!is_server || it.has_request(parts[1], |_| true)?)
+        }),
+        ("* confirms *'s write*.", |it, parts| {
+            it.has_reply(parts[1], |result| match result {
+                KVSResponse::PutAt(version) => parts[2] == format!(" as version {version}"),
+                result => *result == KVSResponse::PutOk,
+            })
+        }),
+        ("* replies `*` to *.", |it, parts| {
+            it.has_reply(parts[2], |result| result.to_string() == parts[1])
+        }),
+        ("* has given up on the request before this one.", |it, _| {
+            Some(it.has_timer_fired(it.subject?))
+        }),
+        ("* confirms *'s delete.", |it, parts| {
+            it.has_reply(parts[1], |result| *result == KVSResponse::DeleteOk)
+        }),
+        ("* refuses *'s request.", |it, parts| {
+            it.has_reply(parts[1], |result| result.refusal().is_some())
+        }),
+        ("* tells * that * has no value.", |it, parts| {
+            it.has_reply(parts[1], |result| result.values() == Some(&[]))
+        }),
+        ("* tells * that * is *.", |it, parts| {
+            let is_told = |result: &KVSResponse| match result {
+                KVSResponse::GetAt(found) => {
+                    let with_version = format!("{}, in version {}", found.value, found.version);
+                    parts[3] == found.value.as_str() || parts[3] == with_version
+                }
+                KVSResponse::Transaction(_) => true,
+                result => result.to_string() == parts[3],
+            };
+            // Servers tell each other things, too.
+            let is_client = it
+                .audit
+                .node(parts[1])
+                .is_some_and(|node| !it.servers().any(|server| server == node));
+            Some(!is_client || it.has_reply(parts[1], is_told)?)
+        }),
+        ("* tells * to ask * instead.", |it, parts| {
+            it.has_redirect(parts[1], it.audit.node(parts[2]))
+        }),
+        ("* tells * to try another server.", |it, parts| {
+            it.has_redirect(parts[1], None)
+        }),
+        ("* passes the request on to *.", |it, parts| {
+            Some(it.flights.iter().any(|flight| it.is_broadcast(flight, parts[1])))
+        }),
+        ("* sends `*` to *.", |it, parts| {
+            Some(it.flights.iter().any(|flight| it.is_broadcast(flight, parts[2])))
+        }),
+        ("* sent “*” just before its crash.", |it, parts| {
+            let sender = it.subject?;
+            let is_it = |flight: &Flight| flight.from == sender && has_pill(&flight.message, parts[1]);
+            Some(it.flights.iter().any(is_it) && it.states().any(|world| !world.is_up(sender)))
+        }),
+        ("* answers * with “*”.", |it, parts| {
+            let mut flights = it.flights_to(parts[1])?;
+            Some(flights.any(|flight| has_pill(&flight.message, parts[2]) && flight.loss.is_some()))
+        }),
+        ("Any replica may take a request.", |it, _| {
+            Some(it.audit.player.config().replication().gossips())
+        }),
+        ("It answers at once, without waiting for another server.", |it, _| {
+            let reply = it.flights.iter().find(|flight| Some(flight.from) == it.subject)?;
+            let id = reply.message.as_response()?.id;
+            let mut requests = it.delivered().filter_map(|(.., message)| message.as_request());
+            Some(requests.any(|request| request.id == id))
+        }),
+        ("A message to * is lost.", |it, parts| {
+            let receiver = it.audit.node(parts[0])?;
+            Some(
+                it.flights
+                    .iter()
+                    .any(|flight| flight.to == receiver && flight.loss.is_some()),
+            )
+        }),
+        ("One server holds the only copy.", |it, _| {
+            Some(it.servers().count() == 1)
+        }),
+        ("A client only needs to know the proxy.", |it, _| {
+            let config = it.audit.player.config();
+            Some(it.flights.iter().any(|flight| config.role(flight.to) == Role::Proxy))
+        }),
+        ("The other shards have no say in it.", |it, _| {
+            Some(it.audit.player.config().sharding.is_some())
+        }),
+        ("The hash of “*” picks this server's shard.", |it, parts| {
+            let mut requests = it.flights.iter().filter_map(|flight| flight.message.as_request());
+            Some(requests.any(|request| request.op.key() == Some(&Key::abridged(parts[0]))))
+        }),
+        ("So * can't get *.", |it, parts| {
+            let counts_on_held = it.audit.text.contains("is held back") && it.has_need(parts, |_, _, _| true)?;
+            Some(counts_on_held || it.has_need(parts, is_hopeless)?)
+        }),
+        ("A message to or from * is held back.", |it, parts| {
+            let node = it.audit.node(parts[0])?;
+            let mut in_flight = it.states().flat_map(World::in_flight);
+            Some(in_flight.any(|(_, status, envelope)| {
+                status == MessageStatus::Held && [envelope.from, envelope.to].contains(&node)
             }))
-        },
-    ),
-    ("* steps down, because it hears of term *", |it, parts| {
-        it.is_in_term(parts[1])
-    }),
-    ("* can't reach *, because *.", |it, parts| {
-        let (from, to) = (it.audit.node(parts[0])?, it.audit.node(parts[1])?);
-        Some(parts[2].contains(parts[1]) && it.states().any(|world| absence(world, from, to).is_some()))
-    }),
-    ("* is down.", |it, parts| it.are_out(parts[0], Absence::Down)),
-    ("* are down.", |it, parts| it.are_out(parts[0], Absence::Down)),
-    ("* is beyond the wall.", |it, parts| {
-        it.are_out(parts[0], Absence::BehindWall)
-    }),
-    ("* are beyond the wall.", |it, parts| {
-        it.are_out(parts[0], Absence::BehindWall)
-    }),
-    ("The link with * is cut.", |it, parts| {
-        it.are_out(parts[0], Absence::LinkCut)
-    }),
-];
+        }),
+        ("* needs *.", |it, parts| {
+            let is_plain = it.audit.node(parts[0]).is_some();
+            Some(!is_plain || it.has_need(parts, |_, _, _| true)?)
+        }),
+        ("But * are enough.", |it, parts| {
+            let is_enough = |server| {
+                let name = it.audit.player.names().name(server);
+                it.has_need(&[name, parts[0]], |wait, server, world| {
+                    !is_hopeless(wait, server, world)
+                })
+            };
+            Some(it.servers().any(|server| is_enough(server) == Some(true)))
+        }),
+        ("To *, * needs *.", |it, parts| it.has_goal(parts)),
+        ("To *, * needed *.", |it, parts| it.has_goal(parts)),
+        ("* is the *.", |it, parts| {
+            let is_server = it.audit.node(parts[0]).is_some();
+            let has_role = |status: kvs_process::status::ServerStatus<'_>| {
+                status.leads && status.role.is_some_and(|role| role.name() == parts[1])
+            };
+            Some(!is_server || it.ever(has_role)?)
+        }),
+        ("* steps down, because it hears of term *", |it, parts| {
+            it.is_in_term(parts[1])
+        }),
+        ("* can't reach *, because *.", |it, parts| {
+            let (from, to) = (it.audit.node(parts[0])?, it.audit.node(parts[1])?);
+            Some(parts[2].contains(parts[1]) && it.states().any(|world| absence(world, from, to).is_some()))
+        }),
+        ("* is down.", |it, parts| it.are_out(parts[0], Absence::Down)),
+        ("* are down.", |it, parts| it.are_out(parts[0], Absence::Down)),
+        ("* is beyond the wall.", |it, parts| {
+            it.are_out(parts[0], Absence::BehindWall)
+        }),
+        ("* are beyond the wall.", |it, parts| {
+            it.are_out(parts[0], Absence::BehindWall)
+        }),
+        ("The link with * is cut.", |it, parts| {
+            it.are_out(parts[0], Absence::LinkCut)
+        }),
+    ];
 
 impl Stretch<'_> {
     fn has_timer_fired(&self, at: NodeId) -> bool {
@@ -308,7 +337,7 @@ impl Stretch<'_> {
         Some(waits.any(|(world, wait)| self.audit.is_need(parts[1], server, &wait) && holds(&wait, server, world)))
     }
 
-    fn has_goal(&self, parts: &[&str]) -> Option<bool> {
+    pub(super) fn has_goal(&self, parts: &[&str]) -> Option<bool> {
         let server = self.audit.node(parts[1])?;
         let need = [", but ", ", and so far "].iter().fold(parts[2], |need, rest| {
             need.split_once(rest).map_or(need, |(before, _)| before)
@@ -317,14 +346,16 @@ impl Stretch<'_> {
         Some(waits.any(|(_, wait)| self.audit.is_goal(parts[0], &wait) && self.audit.is_need(need, server, &wait)))
     }
 
-    /// Checks that the nodes at the end of `words` are out of the reach of a node that takes part in the round.
+    /// Checks that the nodes at the end of `words` are out of the reach of a node in the round or in its caption.
     fn are_out(&self, words: &str, why: Absence) -> Option<bool> {
         let names = words.rsplit("because ").next()?;
-        let askers: BTreeSet<NodeId> = self
-            .flights
-            .iter()
-            .flat_map(|flight| [flight.from, flight.to])
-            .collect();
+        let named = self
+            .audit
+            .text
+            .split([' ', ','])
+            .filter_map(|word| self.audit.node(word));
+        let ends = self.flights.iter().flat_map(|flight| [flight.from, flight.to]);
+        let askers: BTreeSet<NodeId> = ends.chain(named).collect();
         let is_out = |node| {
             let mut states = self.states();
             states.any(|world| askers.iter().any(|asker| absence(world, *asker, node) == Some(why)))
@@ -355,6 +386,18 @@ fn false_sentences(player: &Player, used: &mut BTreeSet<&'static str>) -> Vec<St
     let mut runner = Runner::new(player.recording().clone(), &mut ());
     let steps = Step::record(&mut runner, |runner| runner.replay().progress() < episode.last_step);
 
+    let mut past = Past::default();
+    let starts = episode.rounds.iter().map(|round| steps_of(round, &steps)[0].progress);
+    let first = starts.min().unwrap_or(0);
+    past.add_steps(
+        &steps[steps.partition_point(|step| step.progress < first)..],
+        player.names(),
+    );
+    // A message may have waited since long before its round.
+    for flight in episode.rounds.iter().flat_map(|round| &round.flights) {
+        past.add_message(flight.from, flight.to, &flight.message, player.names());
+    }
+
     let mut wrong = Vec::new();
     for round in &episode.rounds {
         let headline = &round.caption.headline;
@@ -368,6 +411,7 @@ fn false_sentences(player: &Player, used: &mut BTreeSet<&'static str>) -> Vec<St
                 used,
             },
             steps: steps_of(round, &steps),
+            past: &past,
             flights: &round.flights,
             subject: None,
         };
@@ -377,7 +421,7 @@ fn false_sentences(player: &Player, used: &mut BTreeSet<&'static str>) -> Vec<St
             .flights
             .iter()
             .any(|flight| stretch.is_worded_by_store(headline, flight));
-        let mut sentences = text.split_inclusive(". ").map(str::trim);
+        let mut sentences = text.trim().split_inclusive(". ").map(str::trim);
         if is_stores || stretch.is_timers_action(headline) {
             stretch.subject = stretch.first_node(headline);
             sentences.next();
@@ -389,7 +433,7 @@ fn false_sentences(player: &Player, used: &mut BTreeSet<&'static str>) -> Vec<St
             claims.push("an unknown headline");
         }
         for sentence in sentences {
-            claims.extend(stretch.false_claims(sentence, CLAIMS));
+            claims.extend(stretch.false_claims(sentence, &[CLAIMS]));
         }
         for claim in claims {
             let schedule = Schedule::from_recording(player.recording());

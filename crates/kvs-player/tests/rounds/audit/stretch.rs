@@ -9,14 +9,28 @@ use kvs_process::process::NodeId;
 use kvs_process::status::{EntryState, FieldValue, LogEntry, Need, ServerStatus, Wait};
 use kvs_process::time::Time;
 use kvs_sim::world::World;
-use kvs_sim::{Input, Links, Runner, Trace, TraceEvent};
+use kvs_sim::{Input, Links, Operation, Runner, Trace, TraceEvent};
 
+use super::past::Past;
 use super::values::values_on;
-use super::{Audit, items, parts};
+use super::{Audit, items, parts, templates, values};
 use crate::rounds::facts::waits;
 
 /// Like a [`Template`](super::Template), but a sentence may make several claims.
 pub(super) type Claim = (&'static str, fn(&Stretch<'_>, &[&str]) -> Option<bool>);
+
+/// Sentences that hold in any run.
+const RULES: &[&str] = &[
+    "No server is told.",
+    "Messages are simply lost.",
+    "New messages simply get through.",
+    "Neither of them is told.",
+    "It is still the same request.",
+    "It keeps only what was on its disk.",
+    "It knows only what it finds on its disk.",
+    "No reply has arrived in time.",
+    "The waiting messages go on their way.",
+];
 
 pub(super) const CLAIMS: &[Claim] = &[
     ("* crashes.", |it, _| {
@@ -61,6 +75,46 @@ pub(super) const CLAIMS: &[Claim] = &[
     ("* appends * as entry *", |it, parts| it.has_stored(parts[1], parts[2])),
     ("* stores * in slot *", |it, parts| it.has_stored(parts[1], parts[2])),
     ("* commits `*`*", |it, parts| it.has_committed(parts[1])),
+    ("* commits *'s read*", |it, parts| {
+        let reader = it.audit.node(parts[1].rsplit(' ').next()?)?;
+        let is_it = |entry: &LogEntry| entry.requests().any(|request| request.client.node == reader);
+        Some(
+            it.logs()?
+                .concat()
+                .iter()
+                .any(|entry| entry.state >= EntryState::Chosen && is_it(entry)),
+        )
+    }),
+    ("* stores *", |it, _| {
+        let server = it.subject?;
+        let state = |world: &World| format!("{:?}", world.node(server).status().snapshot());
+        let is_log = it.after().node(server).status().log.is_some();
+        Some(!is_log || !it.flights.is_empty() || it.states().any(|world| state(world) != state(it.before())))
+    }),
+    ("It drops *", |it, _| {
+        let logs = it.logs()?;
+        let is_gone = |old: &LogEntry| logs[logs.len() - 1].iter().all(|entry| !entry.is_copy_of(old));
+        Some(logs[0].is_empty() || logs[0].iter().any(is_gone))
+    }),
+    ("* commits a no-op*", |it, _| it.has_committed("no-op")),
+    ("* has lost *", |it, _| {
+        let server = it.subject?;
+        Some(!it.before().is_up(server) && it.after().is_up(server))
+    }),
+    ("* moves on to ballot *.", |it, parts| {
+        it.ever(|status| status.term.is_some_and(|term| parts[1].starts_with(&term.number())))
+    }),
+    ("* now shows `* = *` to readers*", |it, parts| {
+        Some(shows(parts[2], it.subject?, &Key::abridged(parts[1]), it.after()))
+    }),
+    ("* commits it*", |it, parts| {
+        // The pronoun stands for the entry that the subject has just stored.
+        let logs = it.logs()?;
+        let is_new = |entry: &&LogEntry| logs[0].iter().all(|old| !old.is_copy_of(entry));
+        let mut new = logs[logs.len() - 1].iter().filter(is_new).peekable();
+        let is_committed = new.peek().is_none() || new.any(|entry| entry.state >= EntryState::Chosen);
+        Some(!parts[1].starts_with(['.', ',']) || is_committed)
+    }),
     ("* becomes * in term *", |it, parts| it.is_in_term(parts[2])),
     ("* moves on to term *", |it, parts| it.is_in_term(parts[1])),
     ("* becomes *", |it, parts| {
@@ -74,6 +128,16 @@ pub(super) const CLAIMS: &[Claim] = &[
         let mut since_leading = it.states().skip_while(|world| !world.node(server).status().leads);
         Some(since_leading.any(|world| !world.node(server).status().leads))
     }),
+    (
+        "* still acts as *, because it hasn't heard that * has taken over.",
+        |it, parts| {
+            let (old, new) = (it.subject?, it.audit.node(parts[2])?);
+            Some(it.states().any(|world| {
+                let [old, new] = [old, new].map(|leader| world.node(leader).status());
+                old.leads && new.leads && old.term < new.term
+            }))
+        },
+    ),
     ("* doesn't lead.", |it, _| it.ever(|status| !status.leads)),
     ("* votes for *", |it, parts| {
         // Rabia's replicas vote for slots, not for servers.
@@ -159,6 +223,7 @@ pub(super) struct Stretch<'a> {
     pub audit: Audit<'a>,
     /// The step before the stretch, followed by its own.
     pub steps: &'a [Step],
+    pub past: &'a Past,
     /// The messages of a round. A move has none.
     pub flights: &'a [Flight],
     /// The node that the current sentence is about.
@@ -298,19 +363,49 @@ impl Stretch<'_> {
         Some(terms.any(|own| own.to_string() == term))
     }
 
-    /// Whether each decision that a sentence quotes is one of its subject.
-    fn has_own_marks(&self, sentence: &str) -> bool {
-        let marks = self.events().filter_map(|event| match event {
-            TraceEvent::Marked { node, mark, .. } => Some((*node, mark.0)),
-            _ => None,
-        });
-        let quoted: Vec<_> = marks.filter(|(_, mark)| sentence.contains(mark)).collect();
-        let is_own = |mark| self.subject.is_some_and(|subject| quoted.contains(&(subject, mark)));
-        quoted.iter().all(|(_, mark)| is_own(mark))
+    /// Returns `None` if a sentence quotes no decision, and otherwise whether each is one of its subject.
+    fn has_own_marks(&self, sentence: &str) -> Option<bool> {
+        let marks = &self.past.marks;
+        let mut quoted = marks.iter().filter(|(_, mark)| sentence.contains(mark)).peekable();
+        quoted.peek()?;
+        let subject = self.subject?;
+        let is_current = |mark| {
+            let mut events = self.events();
+            events.any(|event| matches!(event, TraceEvent::Marked { node, mark: own, .. } if *node == subject && own.0 == mark))
+        };
+        // A refusal may be explained by an earlier decision of its sender.
+        let has_sent = self.delivered().any(|(from, ..)| from == subject);
+        Some(quoted.all(|(_, mark)| is_current(*mark) || (has_sent && marks.contains(&(subject, mark)))))
+    }
+
+    /// Whether a read is under way, or is the latest operation of its client.
+    fn may_be_about_read(&self) -> bool {
+        let (began, history) = (self.before().now(), self.audit.player.history());
+        self.audit.player.config().client_ids().any(|client| {
+            let mut own = history
+                .latest(self.after().now())
+                .filter(|operation| operation.client() == client);
+            let is_open = |operation: &Operation| operation.ended.as_ref().is_none_or(|ended| ended.at >= began);
+            own.next().is_some_and(|latest| !latest.op().is_write())
+                || own.any(|earlier| !earlier.op().is_write() && (is_open(earlier) || !earlier.is_answered()))
+        })
+    }
+
+    /// Whether a sentence is one with which an action may end. The audit of endings compares those about requests with
+    /// their attempts, so this only checks those about the replicas' values.
+    fn is_true_ending(&mut self, sentence: &str) -> bool {
+        let Some((template, check, parts)) =
+            templates().find_map(|(template, check)| Some((template, check, parts(template, sentence)?)))
+        else {
+            return false;
+        };
+        let is_about_values = values::TEMPLATES.iter().any(|(other, _)| other == template);
+        let needs_request = !is_about_values || template.starts_with("*:") || template.starts_with("*,");
+        needs_request || check(&mut self.audit, &parts) != Some(false)
     }
 
     /// Returns the false claims of a sentence, among those of all stretches and the `extra` ones.
-    pub(super) fn false_claims(&mut self, sentence: &str, extra: &[Claim]) -> Vec<&'static str> {
+    pub(super) fn false_claims(&mut self, sentence: &str, extra: &[&[Claim]]) -> Vec<&'static str> {
         let is_about_absence = [" down.", " beyond the wall."]
             .iter()
             .any(|end| sentence.ends_with(end) && !sentence.ends_with("steps down."));
@@ -320,17 +415,21 @@ impl Stretch<'_> {
             self.subject = self.first_node(sentence).or_else(later).or(self.subject);
         }
 
-        let mut wrong = Vec::new();
-        for (template, check) in CLAIMS.iter().chain(extra) {
+        let is_stores = self.past.has_sentence(sentence, self.may_be_about_read());
+        let marks = if is_stores { None } else { self.has_own_marks(sentence) };
+        let mut is_known = is_stores || marks.is_some() || RULES.contains(&sentence);
+        let mut wrong = Vec::from_iter((marks == Some(false)).then_some("a decision"));
+        for (template, check) in CLAIMS.iter().chain(extra.iter().copied().flatten()) {
             if let Some(parts) = parts(template, sentence) {
+                is_known = true;
                 self.audit.used.insert(template);
                 if check(self, &parts) != Some(true) {
                     wrong.push(*template);
                 }
             }
         }
-        if !self.has_own_marks(sentence) {
-            wrong.push("a decision");
+        if !is_known && !self.is_true_ending(sentence) {
+            wrong.push("a sentence that nothing checks");
         }
         wrong
     }

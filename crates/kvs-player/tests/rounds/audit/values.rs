@@ -73,6 +73,11 @@ pub(super) const TEMPLATES: &[Template] = &[
             Some(audit.has_answered_without(parts)? && audit.have_crashed(parts[1], audit.missed(parts[0])?.called)?)
         },
     ),
+    ("*, but * holds its newest value back.", |audit, parts| {
+        let server = audit.player.world().node(audit.node(parts[1])?).as_server()?;
+        let mut keys = audit.operations().filter_map(|operation| operation.op().key());
+        Some(keys.any(|key| parts[0].contains(key.as_str()) && server.held_back(key).is_some()))
+    }),
     ("*, but * answered without waiting for it.", |audit, parts| {
         audit.has_answered_without(parts)
     }),
@@ -120,7 +125,7 @@ pub(super) const TEMPLATES: &[Template] = &[
         Some(audit.holders(audit.confirmed(parts[0])?).is_empty())
     }),
     (
-        "A newer write is held back on *, until its causes arrive.",
+        "A newer write is stored on *, but hidden from other clients until its causes arrive.",
         |audit, parts| {
             let key = audit.key()?;
             let servers = audit.nodes(parts[0])?;
@@ -176,8 +181,12 @@ impl<'a> Audit<'a> {
         all.filter(move |operation| operation.called <= now)
     }
 
-    /// Returns the key of the request, or else of the latest operation.
+    /// Returns the key that the text lists values for, or that of the request, or else that of the latest operation.
     fn key(&self) -> Option<&Key> {
+        if let Some(listed) = parts("*For `*`, *", self.text).or(parts("*agree that `*`*", self.text)) {
+            let mut keys = self.operations().filter_map(|operation| operation.op().key());
+            return keys.find(|key| key.as_str() == listed[1]);
+        }
         let latest = self.operations().next_back().map(Operation::op);
         self.request().map(|request| &request.op).or(latest)?.key()
     }
