@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use kvs_explain::Absence;
 use kvs_player::Player;
 use kvs_process::message::Message;
-use kvs_process::model::Outcome;
+use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::status::Wait;
 use kvs_process::time::Time;
@@ -113,6 +113,13 @@ const CLAIMS: &[Claim] = &[
     ("*'s write is confirmed*", |it, _| {
         let (operation, outcome) = it.ending()?;
         Some(outcome.is_success() && !operation.op().puts().is_empty())
+    }),
+    ("*'s delete is confirmed*", |it, _| {
+        let (operation, outcome) = it.ending()?;
+        Some(outcome.is_success() && matches!(operation.op(), KVSOperation::Delete(_)))
+    }),
+    ("* finds no value*", |it, _| {
+        Some(matches!(it.ending()?.1, Outcome::Ok(response) if response.values() == Some(&[])))
     }),
     ("* gives up.", |it, _| Some(*it.ending()?.1 == Outcome::Unavailable)),
     ("* gives up: the outcome of the write is unknown.", |it, _| {

@@ -7,6 +7,7 @@ use kvs_sim::world::World;
 use kvs_sim::{Input, Operation};
 
 use super::{Audit, Template, items, parts};
+use crate::rounds::facts::absence;
 
 pub(super) const TEMPLATES: &[Template] = &[
     ("*: a stale read.", |audit, parts| {
@@ -64,8 +65,12 @@ pub(super) const TEMPLATES: &[Template] = &[
         )
     }),
     ("*, but * can't get it, because *.", |audit, parts| {
-        audit.ask_as(parts[1])?;
-        Some(audit.has_answered_without(parts)? && audit.clause_holds(parts[2]))
+        let server = audit.ask_as(parts[1])?;
+        let holders = audit.holders(audit.missed(parts[0])?);
+        let is_cut_off = holders
+            .iter()
+            .all(|holder| absence(audit.player.world(), server, *holder).is_some());
+        Some(is_cut_off && audit.has_answered_without(parts)? && audit.clause_holds(parts[2]))
     }),
     (
         "*, but * has crashed since, and answered without it.",
