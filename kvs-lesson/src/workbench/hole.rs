@@ -16,6 +16,7 @@ use std::iter;
 use std::rc::Rc;
 
 use kvs_interpreter::Program;
+use kvs_process::model::Outcome;
 use kvs_process::store::ClusterConfig;
 use kvs_search::explore::{Counterexample, Style, Tally, stall_after, with_readable_data};
 use kvs_search::moves::Move;
@@ -195,7 +196,11 @@ impl Tester {
         self.config.server_ids().find_map(|server| {
             let mut runner = play.runner().clone();
             runner.act(Input::Crash(server), &mut ()).ok()?;
-            stall_after(runner.recording(), &mut Tally::default())
+            let stall = stall_after(runner.recording(), &mut Tally::default())?;
+            // The setup may have taken a key that can be written only once. The store is then right to refuse a put.
+            let mut endings = stall.evidence.iter().filter_map(|request| request.ended.as_ref());
+            let has_reply = endings.any(|ended| matches!(ended.outcome, Outcome::Ok(_)));
+            (!has_reply).then_some(stall)
         })
     }
 

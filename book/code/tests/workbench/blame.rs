@@ -65,3 +65,12 @@ fn stall_after_a_split_vote_is_shown_from_the_scenes_first_ballots() {
         assert!(["ballot 1.", "ballot 2."].iter().any(|ballot| mistake.contains(ballot)), "{refutation}");
     }
 }
+
+#[test]
+fn refusal_of_a_seat_that_the_setup_has_sold_is_no_stall() {
+    let mut page = Page::open("paxos/same_ballot");
+
+    let verdict = page.write("let tie_breaker = 100 - cx.me().0;").test_with_search(20);
+
+    assert!(!matches!(verdict, TestVerdict::Fails(_)), "{verdict:?}");
+}
