@@ -53,8 +53,8 @@ pub fn without_markup(text: &str) -> String {
 
 /// A part of a text that has a style.
 pub(crate) struct DelimitedSpan<'a> {
-    style: InlineStyle,
-    content: &'a str,
+    pub(crate) style: InlineStyle,
+    pub(crate) content: &'a str,
     /// The bytes of the text that it covers, including both delimiters.
     pub(crate) range: Range<usize>,
 }

@@ -39,7 +39,7 @@ impl<'a> Progress<'a> {
 }
 
 /// Whether `action` does what `step` asks for. A request may have another value, and a wall may cut more links.
-fn takes_step(action: &Input, step: &Input) -> bool {
+pub(crate) fn takes_step(action: &Input, step: &Input) -> bool {
     match (action, step) {
         (
             Input::Call { client, call },

@@ -28,7 +28,7 @@ fn page_after_fresh_read() -> Page {
     wait_for_phase(&page, "turn");
     page.click(BOB_READS);
     page.wait_for_text("[data-node=Bob]", "meet is noon");
-    page.wait_for_text("[data-testid=scene-miss]", "Not yet. Bob got “noon”");
+    page.wait_for_text("[data-testid=scene-miss]", "Bob got “noon”");
     page
 }
 

@@ -39,15 +39,19 @@ say "Two."
 get x'></kvs-zoo>"#;
 
 #[test]
-fn scene_passes_unused_keys_to_its_page() {
+fn page_down_steps_through_a_scene_and_then_reaches_its_page() {
     let page = chapter_with(TWO_STEPS, "");
     let guest = page.live_element("guest");
-    page.script("document.addEventListener('keydown', ({ key }) => { window.key = key; })");
+    page.script("document.addEventListener('keydown', (event) => { window.isUsed = event.defaultPrevented; })");
+    guest.wait_for("[data-phase=waiting]");
 
-    guest.focus(".scene-verbs button:enabled");
+    guest.focus("[data-testid=scene-again]");
+    page.press(key::PAGE_DOWN);
+    guest.wait_for("[data-phase=end]");
+    assert_ne!(page.script("return window.isUsed"), false);
     page.press(key::PAGE_DOWN);
 
-    page.wait_until("the page has received the key", "return window.key === 'PageDown'");
+    page.wait_until("the page has received the key", "return window.isUsed === false");
 }
 
 #[test]

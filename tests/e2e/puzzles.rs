@@ -1,58 +1,51 @@
-//! The board of a puzzle: a space-time diagram whose cursor selects the moment at which the servers are shown.
+//! The board of a puzzle is a space-time diagram. The bar of steps below it selects the moment that it shows.
 
 use crate::harness::scene::{WHO_MAY_LEAD, open_scene};
 use crate::harness::{NARROW, Page, Screen, WIDE, browse};
 use crate::webdriver::key;
 
-const CURSOR: &str = "[data-now]";
-/// The name of a server, at the start of the time axis.
-const FIRST_LABEL: &str = ".board text.f-strong";
-const INITIAL_STATE: &str = ".board > [aria-label*='It is follower, term 0']";
-const FINAL_STATE: &str = ".board > [aria-label*='It is leader, term 2']";
+const BEFORE_ELECTION: &str = ".board > svg:not([aria-label*='It is leader, term 2'])";
+const AFTER_ELECTION: &str = ".board > [aria-label*='It is leader, term 2']";
 
 fn open_solved_puzzle(screen: Screen) -> Page {
     let page = browse(screen);
     open_scene(&page, WHO_MAY_LEAD);
     page.click("[data-testid=scene-show]");
-    page.wait_for(FINAL_STATE);
-    page.script("document.querySelector('.board').scrollIntoView()");
+    page.wait_for(AFTER_ELECTION);
+    page.wait_for("[data-testid=scene-done]");
     page
 }
 
 #[test]
-fn dragging_the_cursor_to_the_start_shows_the_initial_state() {
-    // On a desktop, time runs to the right.
-    let desktop = open_solved_puzzle(WIDE);
-    let [x, y] = desktop.middle(CURSOR);
-    let [left, _] = desktop.middle(FIRST_LABEL);
-
-    desktop.drag(&[[x, y], [x - 20.0, y], [left, y]]);
-
-    desktop.wait_for(INITIAL_STATE);
-}
-
-#[test]
-fn swiping_the_cursor_to_the_start_shows_the_initial_state() {
-    // On a phone, time runs downward.
-    let phone = open_solved_puzzle(NARROW);
-    let [x, y] = phone.middle(CURSOR);
-    let [_, top] = phone.middle(FIRST_LABEL);
-
-    phone.swipe(&[[x, y], [x, y - 20.0], [x, top]]);
-
-    phone.wait_for(INITIAL_STATE);
-}
-
-#[test]
-fn cursor_follows_the_pointer_on_a_scaled_page() {
+fn dragging_the_bar_of_steps_goes_back() {
     let page = open_solved_puzzle(WIDE);
-    page.style_body("transform: scale(0.5)");
-    let end = page.middle(CURSOR);
-    page.focus(CURSOR);
+    let [x, y] = page.middle("[data-testid=scene-seek]");
+    let [left, _] = page.middle("[data-testid=scene-next]");
+
+    page.drag(&[[x, y], [x - 20.0, y], [left, y]]);
+
+    page.wait_for(BEFORE_ELECTION);
+}
+
+#[test]
+fn back_visits_the_captions_of_the_setup() {
+    let page = browse(NARROW);
+    open_scene(&page, WHO_MAY_LEAD);
+    page.wait_for("[data-offer]");
+
+    page.click("[data-testid=scene-previous]");
+
+    page.wait_for_text("[data-testid=scene-head]", "The setup, 2 of 2");
+}
+
+#[test]
+fn keys_on_the_diagram_go_to_both_ends_of_the_run() {
+    let page = open_solved_puzzle(WIDE);
+    page.focus("[data-testid=board]");
+
     page.press(key::HOME);
-    page.wait_for(INITIAL_STATE);
+    page.wait_for(BEFORE_ELECTION);
+    page.press(key::END);
 
-    page.drag(&[page.middle(CURSOR), end]);
-
-    page.wait_for(FINAL_STATE);
+    page.wait_for(AFTER_ELECTION);
 }

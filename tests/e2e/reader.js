@@ -20,7 +20,7 @@ window.reader = (() => {
   /** The outer box of a scene. */
   const FRAME = ".scene > :is(.scene-box, .scene-trial, .workbench)";
   /** The parts of a frame that may scroll. */
-  const SCROLLING = ".figure-box, .scene-listing, .source, kvs-editor, .bench-replicas, .bench-checks, .bench-drawer";
+  const SCROLLING = ".figure-box, .scene-listing, .source, kvs-editor, .lattice-timeline, .bench-checks, .bench-drawer";
 
   // ---- the clock
 
@@ -83,7 +83,7 @@ window.reader = (() => {
       while (!scene.find("[data-testid=embedded]") || scene.find("[data-testid=listing]:not(:has(kvs-listing))"));
       element.scrollIntoView({ behavior: "instant", block: "start" });
       scrollBy({ top: -barHeight(), behavior: "instant" });
-      const content = "[data-node], .figure, [data-point], [data-now], [data-testid=replica], kvs-listing, .ending";
+      const content = "[data-node], .figure, [data-point], [data-testid=replica], kvs-listing, .ending";
       while (!scene.find(content)) await rendered();
       await observed();
       return scene;
@@ -278,9 +278,9 @@ window.reader = (() => {
       const button = buttons.find(isOffered) ?? buttons.find(isOfferedLater);
       if (button) {
         const index = buttons.filter((other) => isOnStage(other) === isOnStage(button)).indexOf(button);
-        yield* this.click(
-          isOnStage(button) ? `[data-button="${index}"]` : this.scene.all("[data-testid=scene-button]")[index],
-        );
+        // While a figure is in front of the stage, the buttons for requests stand above it.
+        const forRequest = this.scene.find("[data-request]") ? `[data-request="${index}"]` : `[data-button="${index}"]`;
+        yield* this.click(isOnStage(button) ? forRequest : this.scene.all("[data-testid=scene-button]")[index]);
         const last = statements[button.statements.length - 1];
         if (last !== request(last)) await this.awaitReply(withClient(last).split(":")[0]);
         return button.statements.length;
@@ -356,14 +356,15 @@ window.reader = (() => {
 
   // ---- puzzles
 
-  /** Wins a puzzle by clicks on the moves that its hints mark. `afterMove` is called in each position. */
+  /** Wins a puzzle by clicking the moves that its hints mark. `afterMove` is called in each position. */
   async function* followHints(scene, afterMove = () => {}) {
+    while (await scene.press("previous")) afterMove();
     while (await scene.press("next")) afterMove();
     if (scene.hasWon()) throw new Error("doing nothing wins");
     while (!scene.hasWon()) {
       await scene.press("hint");
       const marked = () => scene.find(".f-hinted, .hinted");
-      if (!(await appears(marked))) throw new Error(scene.find("[data-testid=board-status]").textContent);
+      if (!(await appears(marked))) throw new Error(scene.find("[data-testid=scene-head]").textContent);
       let before;
       do {
         const { x, y, width, height } = marked().getBoundingClientRect();
@@ -382,12 +383,20 @@ window.reader = (() => {
     afterMove();
   }
 
-  /** Asks for hints until the puzzle of a lattice is won. `afterMove` is called in each position. */
-  async function climb(scene, afterMove) {
-    const caption = () => scene.find("[data-testid=caption]").textContent;
-    for (let before = caption(); await scene.press("hint"); before = caption()) {
-      // A worker finds the move.
-      while (caption() === before) await rendered();
+  /** Wins the puzzle of a lattice by clicking the moves that its hints mark. Calls `afterMove` in each position. */
+  async function* climb(scene, afterMove = () => {}) {
+    const words = () => scene.find("[data-testid=scene-head]").textContent;
+    for (let move = 1; await scene.press("hint"); move++) {
+      // A worker finds the move, and then computes its result.
+      while (!scene.find(".hinted")) await rendered();
+      afterMove();
+      yield [new TaskSolver(scene).pointOn(".hinted")];
+      for (
+        const start = Date.now();
+        !words().includes(`Move ${move}:`) && !words().includes("You did it");
+        await rendered()
+      )
+        if (Date.now() - start > 10_000) throw new Error("a click on the marked move does nothing");
       afterMove();
     }
   }
@@ -411,10 +420,10 @@ window.reader = (() => {
         ["bottom", "right"].some((side) => inner[side] > outer[side] + 2)
       );
     };
-    const boxes = [".scene", FRAME, ".scene-box", ".scene-texts", ".scene-board > .board"];
+    const boxes = [".scene", FRAME, ".scene-box", ".scene-words", ".scene-board > .board"];
     return scene
-      .all("button, input, summary, .f-target:not([data-now]), .scene-foot p")
-      .filter((part) => isShown(part) && !part.closest(SCROLLING))
+      .all("button, input:not([data-testid=scene-seek]), summary, .f-target, .scene-said p")
+      .filter((part) => isShown(part) && !part.closest(`${SCROLLING}, .scene-board .scene-said`))
       .filter((part) => boxes.some((box) => isOutside(part, part.closest(box) ?? part)));
   }
 
@@ -431,8 +440,10 @@ window.reader = (() => {
     const panes = scene.all(".canvas, .bench-picture, kvs-editor").filter(isShown);
     for (const { clientHeight, className, localName } of panes)
       if (clientHeight < PICTURE_MIN) flaws.push(`its ${className || localName} is only ${clientHeight} px high`);
-    for (const { scrollHeight, clientHeight, textContent } of scene.all(".scene-path, .scene-path p"))
-      if (scrollHeight > clientHeight + 1) flaws.push(`“${textContent}” is cut off`);
+    for (const { scrollHeight, clientHeight, textContent } of scene
+      .all(".scene-box:not(.scene-board) .scene-said")
+      .filter(isShown))
+      if (scrollHeight > clientHeight + 8) flaws.push(`“${textContent}” is cut off`);
     for (const { textContent } of scene.all("kvs-listing .lacking")) flaws.push(textContent);
     for (const picture of scene.all(".canvas > svg, .figure-box > svg, .board > svg, [data-testid=lattice] > svg")) {
       const whole = picture.getBoundingClientRect();
@@ -514,6 +525,7 @@ window.reader = (() => {
         throw new Error("the rule doesn't help");
       return;
     }
+    if (/^break /m.test(text)) return yield* climb(await Scene.open(element));
     const script = parse(text);
     if (!script.solutions.length) return;
     const scene = await Scene.open(element);
@@ -532,8 +544,8 @@ window.reader = (() => {
     const isOpen = () => scene.phase() === "turn" && !scene.find("[data-success]");
     check();
     if (scene.find(".ending")) return;
-    if (scene.find("[data-testid=replica]")) return climb(scene, check);
-    if (scene.find("[data-now]")) {
+    if (scene.find("[data-testid=replica]")) return yield* climb(scene, check);
+    if (scene.find(".scene-board")) {
       yield* followHints(scene, check);
       if (await repair(scene)) check();
       return;

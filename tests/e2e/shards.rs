@@ -54,7 +54,7 @@ fn message_to_a_new_shard_names_the_key_that_moves() {
 
 /// A hash ring with 20 keys. The task only serves to hand control to the reader.
 const RING_SCENE: &str = r#"zoo sharded routing=sticky router=ring
-figure ring
+figure ring first
 fill 20
 settle
 task "Add it."

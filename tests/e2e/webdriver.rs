@@ -19,6 +19,7 @@ pub(crate) mod key {
     pub(crate) const ESCAPE: char = '\u{e00c}';
     pub(crate) const PAGE_DOWN: char = '\u{e00f}';
     pub(crate) const HOME: char = '\u{e011}';
+    pub(crate) const END: char = '\u{e010}';
     pub(crate) const LEFT: char = '\u{e012}';
     pub(crate) const RIGHT: char = '\u{e014}';
     pub(crate) const DOWN: char = '\u{e015}';

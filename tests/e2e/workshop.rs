@@ -75,7 +75,7 @@ fn search_refutes_the_default_store() {
 #[test]
 fn lattice_template_fails_with_a_diagram_of_its_cluster() {
     let page = open_workshop(LAPTOP, "workshop/lattice");
-    page.wait_for(".bench-replicas");
+    page.wait_for("[data-testid=replica]");
     page.click("[data-testid=to-cluster]");
     page.wait_for("[data-link=Berlin-Lima]");
 

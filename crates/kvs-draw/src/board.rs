@@ -10,7 +10,7 @@ use kvs_process::store::Figure;
 use kvs_process::time::Time;
 use kvs_search::Report;
 use kvs_sim::Recording;
-use kvs_sim::schedule::SceneHeader;
+use kvs_sim::schedule::{CardChoices, SceneHeader};
 
 use crate::figure::{self, Circle, CircleTone, Controls, DisplayMode, Drawing, FigureOptions, MoveOptions};
 
@@ -22,8 +22,7 @@ pub struct Board {
     steps: Steps,
     /// The number of steps that are shown.
     shown: usize,
-    /// The names of the fields of the servers' state to show.
-    card_fields: Vec<String>,
+    cards: CardChoices,
     /// The names of the nodes and of the kinds of messages to leave out.
     hidden: Vec<String>,
     /// The circle around the step where the run goes wrong, or would have gone wrong.
@@ -63,7 +62,7 @@ impl Board {
             figure: Figure::Time,
             steps,
             shown,
-            card_fields: Vec::new(),
+            cards: CardChoices::default(),
             hidden: Vec::new(),
             circle: None,
         }
@@ -108,11 +107,11 @@ impl Board {
         Self { figure, ..self }
     }
 
-    /// Copies two settings from a scene's header: which state fields to show, and which nodes and messages to hide.
+    /// Copies from a scene's header what the cards show, and which nodes and messages to hide.
     #[must_use]
     pub fn with_header(self, header: &SceneHeader) -> Self {
         Self {
-            card_fields: header.card.clone(),
+            cards: header.cards.clone(),
             hidden: header.hidden.clone(),
             ..self
         }
@@ -201,7 +200,7 @@ impl Board {
         player.finish_seek();
 
         let options = FigureOptions {
-            card_fields: &self.card_fields,
+            cards: &self.cards,
             hidden: &self.hidden,
             circle: self.circle.as_ref(),
             moves: self.steps.move_options(),

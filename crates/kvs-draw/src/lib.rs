@@ -11,6 +11,7 @@ pub mod colors;
 pub mod disk_view;
 pub mod figure;
 mod geometry;
+pub mod hidden;
 pub mod keyspace;
 pub mod markup;
 pub mod milestones;

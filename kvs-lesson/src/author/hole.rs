@@ -117,10 +117,15 @@ fn win_with_hints(workbench: &mut Workbench) -> Result<(), HoleError> {
     ask_for_help(Help::Solution, workbench)?;
     let solution_len = workbench.session().map_or(0, |session| session.moves().len());
 
-    // Go back to the start. Each hint then makes one move.
+    // Go back to the start. Each hint then marks one move.
     workbench.show_step(0);
     for _ in 0..solution_len {
         ask_for_help(Help::Hint, workbench)?;
+        if let Some(session) = workbench.session_mut()
+            && let Some(hint) = session.hint()
+        {
+            session.make_move(hint);
+        }
     }
 
     let view = draw_lattice(workbench)?;

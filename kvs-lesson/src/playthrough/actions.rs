@@ -33,6 +33,8 @@ pub enum SceneAction {
     /// Restarts the current run. Keeps the settings that the reader has chosen for a task, and the safety rules that
     /// the reader has switched on or off.
     Again,
+    /// Shows a hint for the task.
+    Hint,
     /// Plays the author's solution of the task.
     ShowMe,
     /// Chooses an answer, by its index.
@@ -68,7 +70,9 @@ impl Playthrough {
             };
         }
 
+        self.wants_hint = action == SceneAction::Hint;
         match action {
+            SceneAction::Hint => Ok(Changes::PLAYBACK),
             SceneAction::Next => self.go_to_next(player),
             SceneAction::Previous => self.go_to_previous(player),
             SceneAction::Back => self.restart(0, FIRST_PASSAGE, player),
@@ -106,6 +110,9 @@ impl Playthrough {
                 Ok(changes.and(self.check_task(player)))
             }
             Command::Inputs(_) | Command::Continue(..) | Command::SetOption { .. } if !self.is_locked() => {
+                if !matches!(command, Command::SetOption { .. }) {
+                    self.follow_reader(player);
+                }
                 let changes = player.apply(command)?;
                 self.record_action(changes);
                 Ok(changes.and(player.apply(Command::Play)?))
@@ -145,6 +152,7 @@ impl Playthrough {
     fn record_action(&mut self, changes: Changes) {
         self.has_begun = true;
         self.has_acted = true;
+        self.wants_hint = false;
         if changes.run {
             self.goal_checker = GoalChecker::default();
             self.must_recheck_goals = true;

@@ -24,7 +24,7 @@ impl Playthrough {
         };
         StageOptions {
             is_locked: self.is_locked(),
-            ..options
+            ..self.with_guidance(options, player)
         }
     }
 
@@ -38,25 +38,30 @@ impl Playthrough {
         self.current_part().passages[FIRST_PASSAGE].from
     }
 
-    /// Returns the notes so far, if there is no stage to show them.
+    /// Returns the author's notes so far, unless the reader has changed the run.
     pub fn figure_notes(&self, now: Time) -> Vec<FigureNote<'_>> {
-        if !self.scene.header.hides_stage {
+        if self.has_acted {
             return Vec::new();
         }
-        let shown = self.passage + usize::from(self.state != PassageState::Asking);
+        let shown = self.passage + usize::from(self.shows_author_run());
         notes_until(&self.current_part().passages[..shown], now)
     }
 
     /// Returns the cues of the current passage that have taken effect by `now`, oldest first.
     pub(super) fn past_cues(&self, now: Time) -> impl Iterator<Item = &Cue> {
-        let shows_author_run = match self.state {
-            PassageState::Asking => false,
-            PassageState::ReadersTurn => self.success == Some(Success::Author),
-            PassageState::Playing | PassageState::Waiting | PassageState::End => true,
-        };
+        let shows_author_run = self.shows_author_run();
         self.current_passage()
             .cues
             .iter()
             .filter(move |cue| cue.is_initial || (shows_author_run && cue.at <= now))
+    }
+
+    /// Whether the statements of the current passage are playing, or have played.
+    fn shows_author_run(&self) -> bool {
+        match self.state {
+            PassageState::Asking => false,
+            PassageState::ReadersTurn => self.success == Some(Success::Author),
+            PassageState::Playing | PassageState::Waiting | PassageState::End => true,
+        }
     }
 }

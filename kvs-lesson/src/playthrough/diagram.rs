@@ -16,9 +16,6 @@ use crate::share::{self, ShareError};
 use crate::words::source_location;
 use crate::work::FoundRun;
 
-const INSTRUCTION: &str = "Time stands still. Tap a button or a waiting message. Any ⇄ also delivers the reply.";
-const INSTRUCTION_ON_DISK: &str = "Time stands still. Tap one of the buttons below.";
-
 /// A run as a space-time diagram, with the step that the reader looks at.
 #[derive(Clone)]
 pub enum RunDiagram {
@@ -109,6 +106,8 @@ impl RunDiagram {
             (Self::Steps { found, shown, .. }, Turn::Step(offset)) => {
                 *shown = shown.saturating_add_signed(offset).min(found.steps.len());
             }
+            (Self::Steps { found, shown, .. }, Turn::Next) => *shown = (*shown + 1).min(found.steps.len()),
+            (Self::Steps { shown, .. }, Turn::Previous) => *shown = shown.saturating_sub(1),
             (Self::Steps { .. }, _) => {}
         }
     }
@@ -158,14 +157,11 @@ impl RunDiagram {
             return self.describe_culprit(&culprit);
         }
 
-        let awaits_first_move = self.shown_len() == self.setup_len() && self.attempt().is_some_and(Attempt::can_move);
-        if awaits_first_move {
-            let instruction = if self.is_space_time() {
-                INSTRUCTION
-            } else {
-                INSTRUCTION_ON_DISK
-            };
-            return instruction.into();
+        if let Some(attempt) = self.attempt()
+            && attempt.can_move()
+            && self.shown_len() == self.setup_len()
+        {
+            return attempt.puzzle().instruction().into();
         }
 
         match self.shown_len().checked_sub(1) {
@@ -267,12 +263,12 @@ impl RunDiagram {
 
 fn describe_hint(hint: &Hint) -> String {
     match hint {
-        Hint::Move { moves_to_win: 1, .. } => "**Hint:** the marked move wins.".into(),
+        Hint::Move { moves_to_win: 1, .. } => "The marked move wins.".into(),
         Hint::Move { moves_to_win, .. } => {
-            format!("**Hint:** try the marked move. You can win in {moves_to_win} moves.")
+            format!("Try the marked move. You can win in {moves_to_win} moves.")
         }
-        Hint::GoBack(1) => "**Hint:** this looks like a dead end. Take back your last move.".into(),
-        Hint::GoBack(moves) => format!("**Hint:** this looks like a dead end. Take back {moves} moves."),
-        Hint::NoWay => "**Hint:** there is no known way to break this store.".into(),
+        Hint::GoBack(1) => "This looks like a dead end. Take back your last move.".into(),
+        Hint::GoBack(moves) => format!("This looks like a dead end. Take back {moves} moves."),
+        Hint::NoWay => "There is no known way to break this store.".into(),
     }
 }

@@ -4,6 +4,8 @@
 //! [`GoalChecker`] works incrementally: it reads only the new entries of the trace, and caches the verdicts of
 //! expensive checks such as linearizability.
 
+use std::slice;
+
 use kvs_check::{Budget, Verdict};
 use kvs_player::{Changes, Player};
 use kvs_process::store::Guarantee;
@@ -15,6 +17,7 @@ use kvs_sim::{Input, judging_events};
 use super::{Feedback, PassageState, Playthrough, Success, miss, path};
 use crate::scene::PassageText;
 use crate::solution::instruction;
+use crate::task_result::result_of;
 
 /// How long a verdict stays cached while no request begins or ends. It must expire eventually, because a write can be
 /// lost even when all clients are idle.
@@ -33,7 +36,7 @@ impl Playthrough {
         }
         // If the stage is showing the path of a request step by step, wait for the last step. The success message would
         // give away how the request ends.
-        if path::has_rounds_left(player) {
+        if self.scene.header.shows_path && path::has_rounds_left(player) {
             return Changes::default();
         }
         let passage = &self.scene.parts[self.part].passages[self.passage];
@@ -56,14 +59,30 @@ impl Playthrough {
             }
         } else {
             success = self.success.or(Some(Success::Reader));
+            self.choose_result(player);
         }
 
-        if self.success == success && self.feedback == feedback {
+        if success.is_none() && self.success.is_none() && self.feedback == feedback {
             return Changes::default();
         }
         self.success = success;
         self.feedback = feedback;
         Changes::PLAYBACK
+    }
+
+    /// Chooses the words for the task, which has just been completed.
+    pub(super) fn choose_result(&mut self, player: &Player) {
+        let part = &self.scene.parts[self.part];
+        let Some(task) = part.task() else { return };
+        // If the solution changes a setting, the author's words are meant for any setting that wins.
+        let authors_config = &part.last().recording.config;
+        let is_about_settings = *authors_config != part.passages[0].recording.config;
+        let mut holds = |condition: &Statement| {
+            let unmet = self.goal_checker.unmet_goal(slice::from_ref(condition), player);
+            unmet.is_none()
+        };
+        let only_config = (!is_about_settings).then_some(authors_config);
+        self.result = Some(result_of(task, player.config(), only_config, &mut holds).into());
     }
 
     /// Says why `goal` doesn't hold, unless the reader has done everything right so far, and only a request is missing.
@@ -84,6 +103,10 @@ impl Playthrough {
                 }
                 _ => {}
             }
+        }
+        // While rounds play, it is too early to say that the reader has missed the goal.
+        if self.tells_round(player) {
+            return None;
         }
         miss::explain(goal, self.current_passage().from, self.was_won, player).map(Feedback::Miss)
     }

@@ -3,12 +3,15 @@
 //! A reader who hasn't started on a task may need a prompt. On the other hand, an explanation that appears too early
 //! would give away the solution to a task or the answer to a question.
 
+use kvs_draw::stage::StageOptions;
 use kvs_player::Player;
 use kvs_sim::{Input, Links};
 
 use super::{PassageState, Playthrough, Success};
+use crate::prompt::Prompt;
 use crate::scene::{Passage, PassageText};
-use crate::solution::Progress;
+use crate::solution::{Progress, instruction, takes_step};
+use crate::words::sentence;
 
 impl Playthrough {
     /// Whether the run is paused at the start of a task, waiting for the reader's first action.
@@ -86,6 +89,49 @@ impl Playthrough {
         let progress = self.progress(&solution, player);
         let step = progress.remaining.first()?;
         (progress.is_on_track || !self.has_acted).then(|| step.clone())
+    }
+
+    /// Returns a hint for the open task: at first the author's, and then the next step of her solution.
+    pub fn hint(&self, player: &Player) -> Option<String> {
+        if !self.is_task_open() {
+            return None;
+        }
+        let authors = Prompt::parse(self.text_above().task?).hint;
+        let step = self
+            .next_step(player)
+            .and_then(|step| instruction(&step, player.names()));
+        let step = step.map(|step| sentence(&step));
+        if self.has_acted {
+            step.or(authors)
+        } else {
+            authors.or(step)
+        }
+    }
+
+    /// Offers the kinds of faults that the open task needs, and marks one move. At first, that is the first request of
+    /// the solution, which gives away no trick. After a hint, it is the next step.
+    pub(super) fn with_guidance(&self, mut options: StageOptions, player: &Player) -> StageOptions {
+        if !self.is_task_open() {
+            return options;
+        }
+        options.authors_moves = self.solution();
+        let is_request = |input: &&Input| matches!(input, Input::Call { .. });
+        if self.wants_hint {
+            options.marked_move = self.next_step(player);
+        } else if !self.has_acted {
+            options.marked_move = options.authors_moves.iter().find(is_request).cloned();
+        }
+        if let Some(step) = &options.marked_move {
+            let inputs: Vec<Input> = options.buttons.iter().map(|button| button.input(player)).collect();
+            let exact = inputs.iter().position(|input| input == step);
+            options.marked_button = exact.or(inputs.iter().position(|input| takes_step(input, step)));
+        }
+        options
+    }
+
+    /// Returns the hint if the reader has asked for it.
+    pub(crate) fn shown_hint(&self, player: &Player) -> Option<String> {
+        if self.wants_hint { self.hint(player) } else { None }
     }
 
     /// Returns the inputs of the author's solution to the current passage.

@@ -41,7 +41,8 @@ pub use goals::GoalChecker;
 use kvs_player::order::OrderGame;
 use kvs_search::moves::Move;
 pub use panes::Pane;
-pub use texts::{TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
+pub(crate) use texts::foreseeable_texts;
+pub use texts::{TextAbove, TextBelow};
 
 use crate::puzzle::Attempt;
 use crate::scene::{Passage, PassageText, Scene, ScenePart};
@@ -60,8 +61,12 @@ pub struct Playthrough {
     chosen_answer: Option<usize>,
     /// Who has completed the task, or `None` if it is still open.
     success: Option<Success>,
+    /// The words for the run that has completed the task.
+    result: Option<String>,
     /// The answer to the reader's actions, as long as they haven't completed the task.
     feedback: Option<Feedback>,
+    /// Whether the reader has asked for a hint, and has done nothing since.
+    wants_hint: bool,
     /// Whether the task had been completed before the reader changed a setting.
     was_won: bool,
     /// Whether the reader has changed the run of this passage.
@@ -149,7 +154,9 @@ impl Playthrough {
             has_begun: false,
             chosen_answer: None,
             success: shows_solution.then_some(Success::Author),
+            result: None,
             feedback: None,
+            wants_hint: false,
             was_won: false,
             has_acted: false,
             slider_positions: vec![None; scene.header.controls.len()],
@@ -168,7 +175,7 @@ impl Playthrough {
         &self.scene
     }
 
-    /// The state of the current passage. While a puzzle is still explaining its starting position, the reader has to
+    /// The state of the current passage. While the reader looks back at a puzzle's setup, she has to
     /// press "Next", so the state is [`Waiting`](PassageState::Waiting).
     pub fn state(&self) -> PassageState {
         let is_in_puzzle_setup = self.attempt().is_some_and(|attempt| attempt.caption().is_some());

@@ -1,10 +1,11 @@
 //! The methods of [`Playthrough`] that decide which panes a scene has, and which of them is in front.
 //!
-//! A phone has room for only one pane at a time, and shows tabs for the others. Unless the reader picks a tab, the
-//! scene brings forward the pane that currently matters most.
+//! A frame shows one picture at a time, and has a switch for the others. Unless the reader uses that, the scene brings
+//! forward the pane that matters most.
 
 use kvs_process::store::Figure;
-use kvs_sim::schedule::SceneButton;
+use kvs_sim::Input;
+use kvs_sim::schedule::{FigurePlace, SceneButton};
 
 use super::{PassageState, Playthrough};
 use crate::scene::{FIRST_PASSAGE, PassageText};
@@ -38,7 +39,7 @@ impl Playthrough {
         }
 
         if let Some(figure) = figure
-            && self.scene.header.hides_stage
+            && self.scene.header.hides_stage()
         {
             return vec![Pane::Figure(figure)];
         }
@@ -65,7 +66,7 @@ impl Playthrough {
             [only] => *only,
             [.., Pane::Failure] => Pane::Failure,
             [Pane::Code, ..] if self.puzzle.is_none() => Pane::Code,
-            [_, Pane::Figure(figure)] if self.prefers_figure(*figure) => Pane::Figure(*figure),
+            [_, Pane::Figure(figure), ..] if self.prefers_figure(*figure) => Pane::Figure(*figure),
             _ => Pane::Stage,
         }
     }
@@ -77,35 +78,52 @@ impl Playthrough {
         !asks_reader && self.scene.header.controls.is_empty()
     }
 
+    /// Whether the author's solution has a crash, a pause or a cut for which the scene has no button.
+    fn needs_faults_on_stage(&self) -> bool {
+        let [.., before, last] = &self.current_part().passages[..] else {
+            return false;
+        };
+        let solution = last.recording.inputs().iter().skip(before.recording.inputs().len());
+        let mut inputs = solution.map(|(_, input)| input);
+        let has_fault = inputs.any(|input| {
+            matches!(
+                input,
+                Input::Crash(_) | Input::Pause(_) | Input::Cut(_) | Input::HealAll
+            )
+        });
+        let has_own_buttons = !self.scene.header.buttons.iter().all(SceneButton::is_single_request);
+        self.has_task() && has_fault && !has_own_buttons
+    }
+
     /// Whether `figure` currently matters more than the stage.
     fn prefers_figure(&self, figure: Figure) -> bool {
+        let place = self.scene.header.figure_place;
+        if place != FigurePlace::Automatic {
+            return place != FigurePlace::Second;
+        }
+
         let buttons = &self.scene.header.buttons;
         let has_stage_buttons = buttons.iter().any(SceneButton::is_single_request);
 
-        // The stage shows logs and keys, too, along with the faults and replies that a story's captions tell of.
-        if matches!(figure, Figure::Logs | Figure::Ring) && self.is_only_a_story() {
+        // The stage shows logs, too, along with the faults and replies that a story's captions tell of.
+        if figure == Figure::Logs && self.is_only_a_story() {
             return false;
         }
 
-        // The reader operates these figures with the controls below them, so the stage is only needed if there are
-        // request buttons on it.
-        if matches!(figure, Figure::Lanes | Figure::Load | Figure::Ring) && !has_stage_buttons {
+        // These figures are the subject of their scenes, and the reader can make requests while she looks at them.
+        let is_subject = matches!(figure, Figure::Lanes | Figure::Load | Figure::Ring | Figure::Disk);
+        if is_subject && !self.needs_faults_on_stage() {
             return true;
         }
 
-        // The reader solves a task on the stage, and then sees the result in the figure.
-        if self.has_task() {
-            return self.success.is_some() && self.state != PassageState::Playing;
+        // The reader solves a task on the stage, and then sees the result in the figure. A timeline would only repeat
+        // it.
+        if self.scene.has_task() {
+            return figure != Figure::Time && self.success.is_some() && self.state != PassageState::Playing;
         }
 
         // A scene with buttons and a single caption is meant for free play on the stage.
         let has_single_passage = self.current_part().last_index() == FIRST_PASSAGE;
-        if has_stage_buttons && has_single_passage && self.text_above().question.is_none() {
-            return false;
-        }
-
-        // In all remaining cases, prefer the figure. The exception is the space-time diagram: it only sums up the
-        // messages on the stage, so it comes to the front once the run has ended.
-        figure != Figure::Time || self.state == PassageState::End
+        !(has_stage_buttons && has_single_passage && self.text_above().question.is_none())
     }
 }

@@ -20,6 +20,8 @@ impl Playthrough {
         self.has_begun = true;
 
         player.set_following(self.following());
+        // A task may well be to make a request time out.
+        player.set_pauses_when_stuck(self.scene.header.shows_path);
         if self.puzzle.is_some() {
             let (recording, end) = self.scene.first_run();
             return pause_at(recording, end, player);
@@ -132,6 +134,7 @@ impl Playthrough {
             ..Self::new(self.scene.clone())
         };
 
+        player.set_following(self.following());
         let recording = self.current_part().passages[passage - 1].recording.clone();
         let changes = player.apply(Command::Load(Box::new(recording), Time::ZERO))?;
         // What has happened before the reader looks gets no rounds.
@@ -183,6 +186,7 @@ impl Playthrough {
 
         if self.passage == self.current_part().last_index() {
             self.success = self.has_task().then_some(Success::Author);
+            self.choose_result(player);
             self.state = if self.has_task() {
                 PassageState::ReadersTurn
             } else {

@@ -92,6 +92,8 @@ impl Playthrough {
 
     /// Skips ahead until something has happened and the run is quiet again, and pauses.
     fn jump(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        // Without motion, rounds would only be skipped.
+        player.set_following(self.following());
         if path::has_rounds_left(player) {
             return player.apply(Command::Skip);
         }

@@ -1,15 +1,9 @@
-//! Selects the texts that appear above and below the stage.
-//!
-//! A [`Playthrough`] provides the texts of its current passage. The playground also needs the texts of all other
-//! passages: it reserves room for the tallest, so that the layout doesn't jump while the scene plays.
+//! Selects the texts that apply at a moment of a scene. [`SceneWords`](crate::scene_words::SceneWords) arranges them.
 
 use super::{Feedback, PassageState, Playthrough, Success};
 use crate::scene::{FIRST_PASSAGE, PassageText, Question, Scene};
 
-/// A scene with this many passages says which of them the reader is at.
-const COUNTED_PASSAGES_MIN: usize = 4;
-
-/// The text above the stage.
+/// The texts with which a passage begins.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct TextAbove<'a> {
     /// Whether the reader has reached the scene's second run, which shows a fix or an alternative ending.
@@ -25,7 +19,7 @@ pub struct TextAbove<'a> {
     pub task: Option<&'a str>,
 }
 
-/// The texts below the stage.
+/// The texts that follow from a passage, or from the reader's actions.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub struct TextBelow<'a> {
     /// Who has completed the task, and the author's success message.
@@ -35,7 +29,7 @@ pub struct TextBelow<'a> {
     /// Whether the task had been completed before the reader changed a setting. If so, a miss describes the effect of
     /// that change rather than a failure.
     pub was_won: bool,
-    /// The question whose answers are shown. If it follows a task, the question itself appears below the stage, too.
+    /// The question whose answers are shown. It may follow a task.
     pub question: Option<&'a Question>,
     /// The index of the reader's answer.
     pub chosen: Option<usize>,
@@ -53,20 +47,25 @@ struct PassageId {
 }
 
 impl Playthrough {
-    /// Returns the text above the stage.
+    /// Returns the texts with which the current passage begins.
     pub fn text_above(&self) -> TextAbove<'_> {
         TextAbove::new(&self.scene, self.passage_id())
     }
 
-    /// Returns the texts below the stage.
+    /// Returns the texts that have followed so far.
     pub fn text_below(&self) -> TextBelow<'_> {
         let is_over = matches!(self.state, PassageState::Waiting | PassageState::End) || self.success.is_some();
-        let below = if is_over {
+        let mut below = if is_over {
             let success = self.success.unwrap_or(Success::Author);
             TextBelow::after_passage(&self.scene, self.passage_id(), self.chosen_answer, success)
         } else {
             TextBelow::during_passage(&self.current_passage().text, self.chosen_answer)
         };
+        if let Some((_, done)) = &mut below.done
+            && let Some(result) = &self.result
+        {
+            *done = result;
+        }
         TextBelow {
             feedback: self.feedback.as_ref(),
             was_won: self.was_won,
@@ -74,12 +73,11 @@ impl Playthrough {
         }
     }
 
-    /// Returns the number of the current passage, counted from 1, and how many the scene has. Returns `None` for a
-    /// scene that is too short to get lost in.
-    pub fn step_number(&self) -> Option<(usize, usize)> {
+    /// Returns the number of the current passage, counted from 1, and how many the scene has.
+    pub fn step_number(&self) -> (usize, usize) {
         let passages = visible_passages(&self.scene);
-        let index = passages.iter().position(|id| *id == self.passage_id())?;
-        (passages.len() >= COUNTED_PASSAGES_MIN).then_some((index + 1, passages.len()))
+        let earlier = passages.iter().take_while(|id| **id != self.passage_id());
+        (earlier.count() + 1, passages.len())
     }
 
     fn passage_id(&self) -> PassageId {
@@ -90,27 +88,28 @@ impl Playthrough {
     }
 }
 
-/// Returns every text that can appear above the stage.
-pub fn reserved_texts_above(scene: &Scene) -> Vec<TextAbove<'_>> {
-    visible_passages(scene)
-        .into_iter()
-        .map(|id| TextAbove::new(scene, id))
-        .collect()
-}
-
-/// Returns the texts for which room is reserved below the stage.
+/// Returns the texts during and after each passage.
 ///
 /// This leaves out the explanations of answers and the question after a task. Both appear in response to the reader's
 /// action, so the layout may grow for them.
-pub fn reserved_texts_below(scene: &Scene) -> Vec<TextBelow<'_>> {
+pub(crate) fn foreseeable_texts(scene: &Scene) -> Vec<(TextAbove<'_>, TextBelow<'_>)> {
     let mut texts = Vec::new();
     for id in visible_passages(scene) {
-        let mut below = TextBelow::after_passage(scene, id, None, Success::Reader);
-        if below.done.is_some() {
-            below.question = None;
+        let opening = TextAbove::new(scene, id);
+        let during = TextBelow::during_passage(&scene.parts[id.part].passages[id.index].text, None);
+        let mut after = TextBelow::after_passage(scene, id, None, Success::Reader);
+        if after.done.is_some() {
+            after.question = None;
         }
-        if below != TextBelow::default() {
-            texts.push(below);
+        texts.push((opening, during));
+        if after != during {
+            texts.push((opening, after));
+        }
+        if let PassageText::Task(task) = &scene.parts[id.part].passages[id.index].text {
+            for (_, result) in &task.conditional_done {
+                after.done = Some((Success::Reader, result));
+                texts.push((opening, after));
+            }
         }
     }
     texts

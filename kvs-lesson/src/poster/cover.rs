@@ -7,66 +7,49 @@ use std::rc::Rc;
 
 use kvs_draw::figure;
 use kvs_draw::markup::escape;
-use kvs_draw::stage::{self, Interaction, Stage};
+use kvs_draw::stage::{Interaction, Stage, StageOptions};
+use kvs_player::Player;
+use kvs_process::store::Figure;
 use kvs_sim::schedule::SceneButton;
 
-use super::html::{NARROW, div, image, responsive, text};
+use super::html::{div, image, responsive, text};
 use crate::author::SimulatedReader;
-use crate::playthrough::{TextAbove, TextBelow, reserved_texts_above, reserved_texts_below};
+use crate::emphasis::without_markup;
+use crate::playthrough::Pane;
 use crate::scene::{FreezeFrame, Scene, StillKind};
+use crate::scene_words::SceneWords;
 use crate::workbench::{TaskReply, Workbench};
 
 /// The height of the picture in pixels. The style sheet scales it to the room that is left.
 const HEIGHT: u32 = 390;
 
 pub(super) fn render(scene: &Rc<Scene>) -> String {
-    let above: Vec<String> = reserved_texts_above(scene).iter().map(words_above).collect();
-    let below: Vec<String> = reserved_texts_below(scene).iter().map(words_below).collect();
-
-    let head = with_room_for(&above, "kvs-head", &div("kvs-prompt", &text(&prompt(scene))));
+    let all = SceneWords::all_of(scene);
+    let first = all.first().cloned().unwrap_or_default();
+    let words = [
+        div("kvs-label", &escape(&first.label)),
+        div("kvs-headline", &text(&first.headline)),
+        div("kvs-reason", &text(&first.reason)),
+    ];
+    let head = format!(
+        r#"<div class="kvs-head" data-longest="{}">{}</div>"#,
+        escape(&longest(&all)),
+        div("kvs-prompt", &words.concat())
+    );
     let picture = div("kvs-picture", &first_picture(scene));
-    let foot = with_room_for(&below, "kvs-foot", "");
     let parts = parts(scene).join(" ");
-    format!(r#"<div class="kvs-cover" data-parts="{parts}">{head}{picture}{foot}</div>"#)
+    format!(r#"<div class="kvs-cover" data-parts="{parts}">{head}{picture}</div>"#)
 }
 
-/// Returns an element that is as high as the longest of `texts` needs, without showing it.
-fn with_room_for(texts: &[String], class: &str, content: &str) -> String {
-    let longest = texts.iter().max_by_key(|text| text.len()).map_or("", String::as_str);
-    format!(
-        r#"<div class="{class}" data-longest="{}">{content}</div>"#,
-        escape(longest)
-    )
-}
-
-fn words_above(above: &TextAbove<'_>) -> String {
-    join([above.caption, above.question, above.task])
-}
-
-fn words_below(below: &TextBelow<'_>) -> String {
-    let mut words = join([below.done.map(|(_, done)| done), below.conclusion]);
-    for answer in below.question.iter().flat_map(|question| &question.answers) {
-        words += &answer.text;
-    }
-    words
-}
-
-fn join<const N: usize>(texts: [Option<&str>; N]) -> String {
-    texts.into_iter().flatten().collect::<Vec<_>>().join(" ")
-}
-
-/// Returns the text that the reader sees first.
-fn prompt(scene: &Scene) -> String {
-    let header = &scene.header;
-    if let Some(lattice) = &header.lattice {
-        lattice.text.clone()
-    } else if let Some(order) = header.orders.first() {
-        order.text.clone()
-    } else if scene.puzzle.is_some() {
-        scene.parts[0].last().text.as_str().unwrap_or_default().into()
-    } else {
-        reserved_texts_above(scene).first().map(words_above).unwrap_or_default()
-    }
+/// Returns the longest of a scene's words, with a line for each paragraph. The cover leaves room for them.
+fn longest(all: &[SceneWords]) -> String {
+    let texts = all.iter().map(|words| {
+        let answers = words.answers.join(" ");
+        let mut lines = vec![&words.headline, &words.reason, &words.conclusion, &answers];
+        lines.retain(|line| !line.is_empty());
+        lines.iter().map(|line| without_markup(line) + "\n").collect::<String>()
+    });
+    texts.max_by_key(String::len).unwrap_or_default()
 }
 
 /// Names the parts of the live scene on which its height depends.
@@ -92,11 +75,8 @@ fn parts(scene: &Scene) -> Vec<&'static str> {
     if !header.controls.is_empty() || !header.buttons.iter().all(SceneButton::is_single_request) {
         parts.push("controls");
     }
-    if header.shows_path {
-        parts.push("path");
-    }
-    if stage::is_crowded(scene.config()) {
-        parts.push("crowd");
+    if scene.has_few_servers() {
+        parts.push("few");
     }
     parts
 }
@@ -120,18 +100,18 @@ fn first_picture(scene: &Rc<Scene>) -> String {
         }
         let player = &reader.player;
         let options = playthrough.stage_options(player);
-        let stage =
-            |width: u32| image(Stage::new(player, &options, width.into(), HEIGHT.into()).draw(&Interaction::default()));
-        let draw_figure = |figure, width: u32| {
-            let frame = FreezeFrame::new(player.recording(), player.now(), options.clone());
-            image(frame.draw(StillKind::Figure(figure), width.into(), HEIGHT.into()).root)
-        };
-        match scene.header.figure {
-            Some(figure) if scene.header.hides_stage => draw_figure(figure, width),
-            Some(figure) if width > NARROW => stage(NARROW) + &draw_figure(figure, NARROW),
-            _ => stage(width),
+        let panes = playthrough.panes(scene.header.figure, false);
+        match (playthrough.front_pane(&panes, None), scene.header.figure) {
+            (Pane::Figure(figure), _) => draw_figure(figure, player, options, width),
+            (_, Some(figure)) if scene.header.hides_stage() => draw_figure(figure, player, options, width),
+            _ => image(Stage::new(player, &options, width.into(), HEIGHT.into()).draw(&Interaction::default())),
         }
     })
+}
+
+fn draw_figure(figure: Figure, player: &Player, options: StageOptions, width: u32) -> String {
+    let frame = FreezeFrame::new(player.recording(), player.now(), options);
+    image(frame.draw(StillKind::Figure(figure), width.into(), HEIGHT.into()).root)
 }
 
 /// Draws the lattice of the scene's starting code. Returns an empty string if that code doesn't run yet.

@@ -24,9 +24,10 @@ const MOVES_MAX: usize = 200;
 /// Something that a reader does in a puzzle: making a move, or using one of the controls around the picture.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Turn {
-    /// Goes on to the next introductory caption, or to the task after the last one. Once the reader has won, shows the
-    /// next of the final moves that the puzzle makes automatically.
+    /// Goes on to the next caption of the setup, or to the next move that has been made.
     Next,
+    /// Goes back by one move, or else to the previous caption of the setup.
+    Previous,
     /// Lets the reader move again after a changed store has repelled her attack.
     PlayOn,
     /// Makes a move at the moment that is shown, discarding any later moves.
@@ -85,7 +86,7 @@ struct CulpritMove {
 }
 
 impl Attempt {
-    /// Starts an attempt at `puzzle`, showing the first of the captions that explain its starting position.
+    /// Starts an attempt at `puzzle`, at its starting position.
     pub fn new(puzzle: Rc<Puzzle>) -> Self {
         let play = puzzle.start(&puzzle.config);
         // Start with an empty run. `replay` then adds the moves that lead to the starting position.
@@ -93,13 +94,13 @@ impl Attempt {
             story: play.story(0),
             shown: play.clone(),
             play,
+            captions_read: puzzle.captions.len(),
             puzzle,
             moves: Vec::new(),
             setup_len: 0,
             ending_start: 0,
             is_ending: false,
             is_won: false,
-            captions_read: 0,
             hint: None,
             culprit_move: None,
         };
@@ -162,6 +163,16 @@ impl Attempt {
             .captions
             .get(self.captions_read)
             .map(|caption| (self.captions_read, caption.text.as_str()))
+    }
+
+    /// Whether [`Turn::Previous`] leads anywhere.
+    pub fn has_previous(&self) -> bool {
+        self.captions_read > 0 || self.shown.moves().len() > self.setup_len
+    }
+
+    /// Whether [`Turn::Next`] leads anywhere.
+    pub fn has_next(&self) -> bool {
+        self.caption().is_some() || self.shown.moves().len() < self.play.moves().len()
     }
 
     /// Whether the whole run reaches the goals.
@@ -247,10 +258,10 @@ impl Attempt {
         let shown = self.shown.moves().len();
         match turn {
             Turn::Next if self.is_ending => self.show_ending(shown + 1),
-            Turn::Next => {
-                self.captions_read = (self.captions_read + 1).min(self.puzzle.captions.len());
-                self.show_latest();
-            }
+            Turn::Next if self.caption().is_some() => self.show_caption(self.captions_read + 1),
+            Turn::Next => self.show(shown + 1),
+            Turn::Previous if shown > self.setup_len => self.show(shown - 1),
+            Turn::Previous => self.show_caption(self.captions_read.saturating_sub(1)),
             Turn::PlayOn if self.is_repelled() => self.culprit_move = None,
             Turn::PlayOn => {}
             Turn::Show(count) => self.show(count),
@@ -358,6 +369,12 @@ impl Attempt {
     fn show_ending(&mut self, count: usize) {
         self.show(count);
         self.is_ending = count < self.play.moves().len();
+    }
+
+    /// Shows the setup up to the caption with this index, or all of it after the last.
+    fn show_caption(&mut self, index: usize) {
+        self.captions_read = index;
+        self.show(self.setup_len);
     }
 
     fn show_latest(&mut self) {

@@ -33,6 +33,7 @@ impl Puzzle {
                 text: String::new(),
                 goals: [goal].into(),
                 done: None,
+                conditional_done: Vec::new(),
                 is_puzzle: true,
             },
             setup: Vec::new(),

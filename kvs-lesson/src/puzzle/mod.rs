@@ -14,15 +14,19 @@ mod from_attack;
 mod hint;
 mod offers;
 
-pub use attempt::{Attempt, Turn};
-pub use hint::Hint;
-use kvs_process::store::{ClusterConfig, Names};
+use std::slice;
+
+use kvs_process::store::{ClusterConfig, Figure, Names};
 use kvs_search::explore::{RunCheck, replay_checked};
 use kvs_search::moves::{Move, MoveInput, Play};
 use kvs_sim::schedule::{
     Interpreter, LineError, LineProblem, RunLimits, RunState, SceneHeader, Schedule, Statement, Task,
 };
 use kvs_sim::{Input, Runner};
+
+pub use self::attempt::{Attempt, Turn};
+pub use self::hint::Hint;
+use crate::task_result::result_of;
 
 /// A starting position, a goal, the moves that are allowed, and a solution.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -128,31 +132,56 @@ impl Puzzle {
         Play::new(config, self.seed, self.header.network.clone())
     }
 
+    /// Says how to make a move.
+    pub fn instruction(&self) -> &'static str {
+        if self.figure() == Figure::Time {
+            "Tap a message to deliver it, or ⇄ to bring its reply, too."
+        } else {
+            "Tap one of the buttons."
+        }
+    }
+
     /// Whether all goals hold in a run.
     pub fn is_won(&self, play: &Play) -> bool {
-        let runner = play.runner();
-        let config = runner.config();
-        let state = RunState {
-            config,
-            names: &Names::new(config),
-            world: runner.world(),
-            observed: play.observed(),
-            last_operation: &|client| runner.history().last_of(client),
-        };
-        if self.task.goals.iter().any(|goal| state.check(goal).is_err()) {
-            return false;
-        }
-
-        // Guarantees and invariants take longest to check, so they come last.
-        self.task.goals.iter().all(|goal| match goal {
-            Statement::ExpectVerdict { guarantee, holds } => play.holds(*guarantee) == Some(*holds),
-            Statement::ExpectViolation(invariant) => {
-                let found = replay_checked(&mut RunCheck::for_invariants(config), runner.recording(), runner.now());
-                found.is_some_and(|found| found.violation.name() == invariant)
-            }
-            _ => true,
-        })
+        all_hold(&self.task.goals, play)
     }
+
+    /// Returns the words for a run that has won.
+    pub fn result(&self, play: &Play) -> &str {
+        let mut holds = |condition: &Statement| all_hold(slice::from_ref(condition), play);
+        let authors = self.start(&self.config);
+        result_of(
+            &self.task,
+            play.runner().config(),
+            Some(authors.runner().config()),
+            &mut holds,
+        )
+    }
+}
+
+fn all_hold(goals: &[Statement], play: &Play) -> bool {
+    let runner = play.runner();
+    let config = runner.config();
+    let state = RunState {
+        config,
+        names: &Names::new(config),
+        world: runner.world(),
+        observed: play.observed(),
+        last_operation: &|client| runner.history().last_of(client),
+    };
+    if goals.iter().any(|goal| state.check(goal).is_err()) {
+        return false;
+    }
+
+    // Guarantees and invariants take longest to check, so they come last.
+    goals.iter().all(|goal| match goal {
+        Statement::ExpectVerdict { guarantee, holds } => play.holds(*guarantee) == Some(*holds),
+        Statement::ExpectViolation(invariant) => {
+            let found = replay_checked(&mut RunCheck::for_invariants(config), runner.recording(), runner.now());
+            found.is_some_and(|found| found.violation.name() == invariant)
+        }
+        _ => true,
+    })
 }
 
 /// Finds the next move in the author's run, and makes the same move in `play`. Returns `None` if there is no next move,

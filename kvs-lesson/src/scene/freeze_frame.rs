@@ -96,7 +96,7 @@ impl<'a> FreezeFrame<'a> {
         }
         let options = FigureOptions {
             hidden: &self.options.hidden,
-            card_fields: &self.options.card_fields,
+            cards: &self.options.cards,
             has_stage: self.has_stage,
             notes: &self.notes,
             stated_guarantees: &self.guarantees,

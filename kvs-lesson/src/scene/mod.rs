@@ -19,7 +19,7 @@ use kvs_player::Player;
 use kvs_player::order::{self, OrderGame, OrderMove};
 use kvs_process::model::{KVSOperation, Key};
 use kvs_process::process::NodeId;
-use kvs_process::store::{ClusterConfig, Guarantee};
+use kvs_process::store::{ClusterConfig, Figure, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::{LineError, LineProblem, SceneHeader, Schedule, Statement};
@@ -118,11 +118,11 @@ impl Scene {
             buttons: self.request_buttons(player),
             notes: latest_notes(cues),
             shows_quorums: self.header.shows_quorums,
-            has_link_menus: false,
             shows_clocks: self.header.shows_clocks,
-            card_fields: self.header.card.clone(),
+            cards: self.header.cards.clone(),
             key: self.key.clone(),
-            is_locked: false,
+            is_scene: true,
+            ..StageOptions::default()
         }
     }
 
@@ -158,7 +158,7 @@ impl Scene {
             return vec![self.main_picture()];
         }
         match self.header.figure {
-            Some(figure) if self.header.hides_stage => vec![StillKind::Figure(figure)],
+            Some(figure) if self.header.hides_stage() => vec![StillKind::Figure(figure)],
             Some(figure) => vec![StillKind::Stage, StillKind::Figure(figure)],
             None => vec![StillKind::Stage],
         }
@@ -181,6 +181,14 @@ impl Scene {
     pub fn has_stops(&self) -> bool {
         let first = &self.parts[0];
         self.parts.len() > 1 || (FIRST_PASSAGE..first.last_index()).any(|index| first.waits_after(index))
+    }
+
+    /// Whether the scene has so few servers that its pictures need little height.
+    pub fn has_few_servers(&self) -> bool {
+        match self.header.figure {
+            None => self.config().servers <= 2,
+            Some(figure) => figure == Figure::Time && self.config().servers == 1,
+        }
     }
 }
 

@@ -280,7 +280,9 @@ impl Bench {
                     None => None,
                 };
             }
-            TaskReply::Solved(Some(moves)) if let Some(session) = &mut self.session => session.replace(moves),
+            TaskReply::Solved(Some(moves), help) if let Some(session) = &mut self.session => {
+                session.receive_help(moves, help);
+            }
             TaskReply::Passed(phase, runs) if let Some(test) = &mut self.test => test.passed.push((phase, runs)),
             TaskReply::Judged(lattice_verdict) if let Some(test) = &mut self.test => {
                 test.lattice_verdict = Some(lattice_verdict);

@@ -163,6 +163,15 @@ impl Workbench {
 
         let is_lattice = scene.header.lattice.is_some();
         let mut bench = Bench::new(Some(schedule), draft, is_lattice);
+        if let Some(session) = bench.session_mut()
+            && scene
+                .header
+                .lattice
+                .as_ref()
+                .is_some_and(|lattice| lattice.opens_on_order)
+        {
+            session.show_picture(lattice::LatticePicture::Order);
+        }
         bench.chapter = chapter;
         Ok(Self {
             library: scene.library.clone(),

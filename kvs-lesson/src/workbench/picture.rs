@@ -86,7 +86,7 @@ impl DebuggedRun {
             world,
         };
         let options = FigureOptions {
-            card_fields: &header.card,
+            cards: &header.cards,
             circle: circle.as_ref(),
             moves: moves.as_ref(),
             mode: DisplayMode::Debugger(&cursor),

@@ -4,7 +4,7 @@ use kvs_interpreter::{Completion, Error};
 use kvs_search::search::Driver;
 use serde::{Deserialize, Serialize};
 
-use super::lattice::{LatticeMove, LatticeVerdict, LatticeView};
+use super::lattice::{Help, LatticeMove, LatticeVerdict, LatticeView};
 use super::verdict::TestVerdict;
 use super::{Picture, live};
 
@@ -45,5 +45,5 @@ pub enum TaskReply {
     Viewed(String, Result<Box<LatticeView>, Error>),
     /// The moves of a lattice's puzzle, now including the requested hint or solution. `None` if no short run wins the
     /// puzzle.
-    Solved(Option<Vec<LatticeMove>>),
+    Solved(Option<Vec<LatticeMove>>, Help),
 }

@@ -123,8 +123,8 @@ impl WorkerTask {
                 TaskReply::Viewed(code.draft.text(), view)
             }
             Self::Solve(code, moves, help) => match LatticeModel::load(&code, library) {
-                Ok(mut model) => TaskReply::Solved(model.solve(&moves, help)),
-                Err(TaskError::Code(_)) => TaskReply::Solved(None),
+                Ok(mut model) => TaskReply::Solved(model.solve(&moves, help), help),
+                Err(TaskError::Code(_)) => TaskReply::Solved(None, help),
                 Err(error) => return Err(error),
             },
         };

@@ -28,13 +28,20 @@ struct Delivery {
     to: NodeId,
 }
 
-/// Returns the server whose name stands nearest to a height.
+/// Returns the server whose card stands nearest to a height.
 fn server_at(drawing: &Drawing, y: f64) -> NodeId {
+    let cards: Vec<&Element> = parts(drawing)
+        .filter(|part| attribute(part, "class").starts_with("node server"))
+        .collect();
     let distance = |server: &NodeId| {
-        let name = parts(drawing)
-            .find(|part| part.text == format!("S{}", server.index() + 1))
+        let name = format!("S{}", server.index() + 1);
+        let card = cards
+            .iter()
+            .find(|card| texts_within(card).first() == Some(&name))
             .unwrap();
-        (attribute(name, "y").parse::<f64>().unwrap() - y).abs()
+        let body = &card.children[0];
+        let [top, height] = ["y", "height"].map(|name| attribute(body, name).parse::<f64>().unwrap());
+        (top + height / 2.0 - y).abs()
     };
     SERVERS
         .into_iter()

@@ -3,7 +3,7 @@
 use kvs_lesson::share::{decode_data, encode_data};
 use kvs_player::Command;
 use kvs_web::model::compare::Side;
-use kvs_web::model::scene_draft::SceneDraft;
+use kvs_web::model::scene_draft::{CardList, SceneDraft, preview};
 
 use super::author::Author;
 use crate::changed_links::open;
@@ -94,4 +94,23 @@ fn a_reload_restores_the_scene() {
 
     let draft = SceneDraft::with_edits(runs.side(Side::First), edits).unwrap();
     assert_eq!(draft.text(), written.text());
+}
+
+#[test]
+fn the_lists_about_the_cards_become_lines_of_the_scene() {
+    let (_, mut draft) = written_story();
+
+    let refused = [
+        draft.set_cards(CardList::Order, "lima, Paris Berlin"),
+        draft.set_cards(CardList::Fields, "term log color"),
+        draft.set_cards(CardList::Keys, "cart"),
+    ];
+
+    assert_eq!(refused.concat(), ["Paris", "color"]);
+    let text = draft.text();
+    assert!(
+        text.contains("arrange Lima Berlin\ncard term log\nshow keys cart\n"),
+        "{text}"
+    );
+    preview(&text, crate::library()).unwrap();
 }

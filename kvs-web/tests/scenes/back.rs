@@ -3,7 +3,7 @@
 use kvs_lesson::author::SimulatedReader;
 use kvs_lesson::playthrough::{PassageState, SceneAction};
 
-use super::{GET, PUT, QUORUMS, cut_off_r3, open, win_quorum_task};
+use super::{GET, PUT, QUORUMS, ROUNDS_MS, cut_off_r3, open, win_quorum_task};
 
 const STORY: &str = r#"zoo replicated
 say "One."
@@ -70,7 +70,7 @@ fn a_step_back_takes_back_the_readers_last_action_and_her_success() {
     assert!(!reader.has_won());
 
     reader.perform(GET).unwrap();
-    reader.wait(5_000).unwrap();
+    reader.wait(ROUNDS_MS).unwrap();
     assert!(reader.has_won());
 }
 

@@ -45,7 +45,8 @@ fn cutting_the_link_to_tokyo_wins() {
 fn feedback_on_cut(other: NodeId) -> Option<Feedback> {
     let mut reader = hesitant_reader();
     reader.act(Input::Cut(Links::pair(BERLIN, other))).unwrap();
-    reader.wait(FRAME_MS).unwrap();
+    let mut has_feedback = |reader: &SimulatedReader| reader.playthrough().text_below().feedback.is_some();
+    reader.watch(10_000, &mut has_feedback).unwrap();
     reader.playthrough().text_below().feedback.cloned()
 }
 

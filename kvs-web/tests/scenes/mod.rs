@@ -9,6 +9,7 @@ mod review;
 mod solved;
 mod stories;
 mod tasks;
+mod words;
 
 use kvs_lesson::author::{Review, SimulatedReader};
 use kvs_lesson::playthrough::SceneAction;
@@ -31,6 +32,9 @@ fn check_scene(text: &str) -> Result<(), String> {
 const R1: NodeId = NodeId(0);
 const R2: NodeId = NodeId(1);
 const R3: NodeId = NodeId(2);
+
+/// The time in which the rounds of a fault and of a request play.
+const ROUNDS_MS: u32 = 15_000;
 
 // The buttons of `QUORUMS`.
 const PUT: SceneAction = SceneAction::Press(0);
@@ -68,7 +72,7 @@ fn win_quorum_task() -> SimulatedReader {
     cut_off_r3(&mut reader);
     for press in [PUT, GET] {
         reader.perform(press).unwrap();
-        reader.wait(5_000).unwrap();
+        reader.wait(ROUNDS_MS).unwrap();
     }
     assert!(reader.has_won());
     reader

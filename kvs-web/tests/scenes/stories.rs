@@ -2,7 +2,8 @@
 //! `fix` begins a second run with other options.
 
 use kvs_lesson::author::{FRAME_MS, SimulatedReader};
-use kvs_lesson::playthrough::{PassageState, SceneAction, reserved_texts_above};
+use kvs_lesson::playthrough::{PassageState, SceneAction};
+use kvs_lesson::scene_words::SceneWords;
 use kvs_process::time::Time;
 use kvs_sim::Input;
 
@@ -107,13 +108,12 @@ fn answers_are_explained_only_after_the_outcome_has_played() {
 }
 
 #[test]
-fn the_layout_reserves_room_for_the_text_after_an_answer() {
-    let reader = story_after_its_first_run();
-    let scene = reader.scene();
+fn the_layout_reserves_room_for_the_words_of_a_caption() {
+    let reader = open(STORY);
 
-    let reserved = reserved_texts_above(&scene);
+    let reserved = SceneWords::all_of(&reader.scene());
 
-    let shown = reader.playthrough().text_above();
+    let shown = SceneWords::of_story(reader.playthrough(), &reader.player);
     assert!(reserved.contains(&shown), "{shown:?} is not in {reserved:?}");
 }
 

@@ -4,7 +4,7 @@ use kvs_lesson::author::SimulatedReader;
 use kvs_lesson::playthrough::{Feedback, Pane, SceneAction};
 use kvs_process::store::Figure;
 
-use super::{GET, QUORUMS, open, win_quorum_task};
+use super::{GET, QUORUMS, ROUNDS_MS, open, win_quorum_task};
 
 const FIGURE: Pane = Pane::Figure(Figure::Time);
 
@@ -43,14 +43,28 @@ fn an_open_task_shows_the_stage_unless_the_reader_chooses_the_figure() {
 }
 
 #[test]
-fn a_finished_task_shows_the_figure_unless_the_reader_chooses_the_stage() {
+fn a_finished_task_shows_a_figure_that_says_more_than_the_stage() {
     let mut reader = open(QUORUMS);
 
     reader.perform(SceneAction::ShowMe).unwrap();
     reader.perform(SceneAction::Next).unwrap();
 
-    assert_eq!(front_pane(&reader, None), FIGURE);
-    assert_eq!(front_pane(&reader, Some(Pane::Stage)), Pane::Stage);
+    let versions = Pane::Figure(Figure::Versions);
+    assert_eq!(
+        reader.playthrough().front_pane(&[Pane::Stage, versions], None),
+        versions
+    );
+    assert_eq!(front_pane(&reader, None), Pane::Stage);
+}
+
+#[test]
+fn the_author_can_choose_the_first_view() {
+    let with_figure = |line| open(&QUORUMS.replace("button C1", &format!("{line}\nbutton C1")));
+    let story = |line| open(&format!("zoo raft\n{line}\nsay \"A write.\"\nput x=1 expect ok"));
+
+    assert_eq!(front_pane(&with_figure("figure time first"), None), FIGURE);
+    assert_eq!(front_pane(&story("figure time"), None), FIGURE);
+    assert_eq!(front_pane(&story("figure time second"), None), Pane::Stage);
 }
 
 /// Opens the task with a first goal that always holds, and this second one. Lets a second pass.
@@ -67,7 +81,7 @@ fn assert_hint_only_after_a_failed_attempt(goal: &str, hint: &str) {
     assert_eq!(reader.playthrough().text_below().feedback, None, "before the attempt");
 
     reader.perform(GET).unwrap();
-    reader.wait(5_000).unwrap();
+    reader.wait(ROUNDS_MS).unwrap();
     assert_eq!(
         reader.playthrough().text_below().feedback,
         Some(&Feedback::Miss(hint.into()))

@@ -7,8 +7,14 @@ use kvs_sim::schedule::{LANGUAGE_VERSION, Schedule};
 use super::{NEEDS_NEW_VERSION, SCHEDULES, parse, sample};
 use crate::assert_contains;
 
-fn current_sample(file: &str) -> String {
-    sample(&format!("schedule-{LANGUAGE_VERSION}/{file}"))
+/// The samples of the lines that version 2 has added.
+const ADDITIONS: [&str; 2] = ["choices", "lattice"];
+
+/// Returns the path of each sample, without its extension.
+fn sample_paths() -> Vec<String> {
+    let first = SCHEDULES.map(|name| format!("schedule-1/{name}"));
+    let latest = ADDITIONS.map(|name| format!("schedule-{LANGUAGE_VERSION}/{name}"));
+    first.into_iter().chain(latest).collect()
 }
 
 /// Returns the keyword of a statement or a header line, which may follow the name of a client.
@@ -18,10 +24,10 @@ fn keyword(line: &str) -> Option<&str> {
 
 #[test]
 fn schedules_are_read_and_printed_as_their_version_demands() {
-    for name in SCHEDULES {
-        let printed = current_sample(&format!("{name}.printed"));
+    for path in sample_paths() {
+        let printed = sample(&format!("{path}.printed"));
 
-        let from_source = parse(&current_sample(&format!("{name}.kvs"))).to_string();
+        let from_source = parse(&sample(&format!("{path}.kvs"))).to_string();
 
         assert_eq!(from_source, printed, "{NEEDS_NEW_VERSION}");
         assert_eq!(parse(&printed).to_string(), printed, "{NEEDS_NEW_VERSION}");
@@ -30,7 +36,10 @@ fn schedules_are_read_and_printed_as_their_version_demands() {
 
 #[test]
 fn samples_have_each_keyword_of_the_reference() {
-    let samples = SCHEDULES.map(|name| current_sample(&format!("{name}.kvs"))).concat();
+    let samples: String = sample_paths()
+        .iter()
+        .map(|path| sample(&format!("{path}.kvs")))
+        .collect();
     let sampled: BTreeSet<&str> = samples.lines().filter_map(keyword).collect();
     let reference = include_str!("../../../crates/kvs-sim/src/schedule/language.md").replace("\\|", "|");
 

@@ -63,7 +63,7 @@ fn fallback_is_printed_instead_of_the_run_in_chromium() {
 
     // Without a fallback, the picture is printed, but not its buttons.
     assert!(without_fallback.is_visible(".scene .stage"));
-    assert!(!without_fallback.is_visible(".scene-verbs"));
+    assert!(!without_fallback.is_visible(".scene-bar"));
 
     page.use_screen_styles();
     assert!(!shows_fallback(&with_fallback));

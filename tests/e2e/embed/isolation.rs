@@ -101,8 +101,7 @@ fn event_that_is_handled_late_still_finds_its_target() {
     let element = open_test_chapter(&page);
     element.eval("element.outerHTML = '<kvs-zoo id=puzzle src=/book/scenes/raft/late_append.kvs></kvs-zoo>'");
     let puzzle = page.element("puzzle");
-    let skip_introduction = "(find('[data-testid=scene-next]')?.click(), find('[data-offer]') !== null)";
-    puzzle.wait_until("the puzzle offers a move", skip_introduction);
+    puzzle.wait_for("[data-offer]");
 
     dispatch_click(&puzzle, "[data-offer]");
     puzzle.wait_until("the click is a move", "find('.board-moves ol').children.length === 1");

@@ -37,7 +37,7 @@ pub(crate) fn open_scene(page: &Page, text: &str) {
     page.visit("local?at=1us");
     write_schedule(page, text);
     page.script("sessionStorage.clear(); location.href = document.querySelector('[data-testid=play-scene]').href");
-    page.wait_for("[data-testid=scene] :is([data-node], [data-point], [data-now]), [data-testid=replica]");
+    page.wait_for("[data-testid=scene] :is([data-node], [data-point], .board > svg), [data-testid=replica]");
 }
 
 /// Waits until the scene is in a phase.

@@ -110,5 +110,5 @@ fn answering_a_question_moves_the_focus_to_the_explanation() {
     page.press_enter_on("[data-testid=scene-answer]");
 
     wait_for_phase(&page, "end");
-    page.wait_for_focus("[data-testid=scene-foot]");
+    page.wait_for_focus("[data-testid=scene-head]");
 }

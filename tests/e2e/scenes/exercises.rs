@@ -13,7 +13,10 @@ fn solve(page: &Page) {
     page.click(TASK_PUT_BUTTON);
     page.wait_for_text("[data-node=Alice]", "2 confirmed");
     page.click(TASK_GET_BUTTON);
-    page.wait_for_text("[data-testid=scene-done]", "You did it. The quorums don't meet.");
+    page.wait_for_text(
+        "[data-success=reader] [data-testid=scene-done]",
+        "The quorums don't meet.",
+    );
 }
 
 /// Returns whether the picture of the cluster changes within half a second.
@@ -50,7 +53,7 @@ fn readers_setting_is_kept_for_a_retry_but_not_for_the_solution() {
     // "Show me" replays with the author's setting, and doesn't say "You did it".
     page.click("[data-testid=scene-show]");
     page.wait_for("[data-success=author] [aria-valuetext='1']");
-    assert_eq!(page.text("[data-testid=scene-done]"), "✓ The quorums don't meet.");
+    assert_eq!(page.text("[data-testid=scene-done] .scene-label"), "✓ My solution.");
 }
 
 #[test]

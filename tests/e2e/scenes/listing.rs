@@ -32,16 +32,16 @@ fn failure_that_the_search_finds_can_be_stepped_through() {
     assert!((2..=20).contains(&steps), "{steps} steps");
 
     // The diagram grows with each step, and always fits a laptop.
-    page.click("[data-testid=step-first]");
+    page.click("[data-testid=failure] [data-testid=scene-again]");
     for step in 0..steps {
-        page.wait_for(&format!("[data-now][aria-valuenow='{step}']"));
+        page.wait_for(&format!("[data-testid=scene-seek][aria-valuetext^='Step {step} ']"));
         assert_ne!(page.script(&format!("return {DIAGRAM}")), complete, "step {step}");
         let height = page.number("return document.querySelector('.scene-board').offsetHeight");
         assert!(
             height <= f64::from(LAPTOP_PAGE.height),
             "step {step} is {height} px high"
         );
-        page.click("[data-testid=step-after]");
+        page.click("[data-testid=failure] [data-testid=scene-next]");
     }
     page.wait_until(
         "the diagram is complete again",

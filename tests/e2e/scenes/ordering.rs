@@ -20,7 +20,7 @@ Bob: get x -> Lima  expect none
 const WRITE: &str = "[data-point='0']";
 const READ: &str = "[data-point='1']";
 const CLAIM_NO_ORDER: &str = "[data-testid=order-deny]";
-const VERDICT: &str = "[data-testid=order-verdict]";
+const VERDICT: &str = "[data-testid=scene-head]";
 
 /// Opens a game about [`STALE_READ`].
 fn open_game(rounds: &[&str]) -> Page {
@@ -63,7 +63,7 @@ fn sequential_consistency_lets_swipes_swap_the_points() {
     let [x, y] = page.middle(WRITE);
     page.swipe(&[[x, y], [right, y]]);
 
-    page.wait_for_text(VERDICT, "You did it. It lags.");
+    page.wait_for_text("[data-testid=scene-done]", "It lags.");
 }
 
 #[test]
@@ -74,7 +74,7 @@ fn causal_memory_lets_an_arrow_key_put_the_read_first() {
     page.focus(READ);
     page.press(key::LEFT);
 
-    page.wait_for_text(VERDICT, "You did it. It has no cause.");
+    page.wait_for_text("[data-testid=scene-done]", "It has no cause.");
     page.wait_for(&format!("{READ}[aria-valuetext=first]:focus"));
 }
 
@@ -82,7 +82,7 @@ fn causal_memory_lets_an_arrow_key_put_the_read_first() {
 fn run_is_played_after_the_last_round() {
     let page = open_game(&[LINEARIZABLE, CAUSAL]);
     page.click(CLAIM_NO_ORDER);
-    page.wait_for_text(VERDICT, "The checker agrees");
+    page.wait_for_text(VERDICT, "You did it. No order exists.");
     page.click("[data-testid=scene-next]");
     page.wait_for("[data-testid=reader]");
     page.focus(READ);

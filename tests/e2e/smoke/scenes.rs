@@ -31,11 +31,11 @@ fn scene_with_a_question_can_be_played_through() {
 
     // The first answer is wrong, so both are explained. Then the second part follows.
     page.click("[data-testid=scene-answer]");
-    page.wait_for_text("[data-testid=scene-reasons] .no", "Only Berlin has it.");
-    page.wait_for_text("[data-testid=scene-reasons] .yes", "A stale read");
+    page.wait_for_text("[data-testid=scene-reasons] .scene-reason", "Only Berlin has it.");
+    page.wait_for_text("[data-testid=scene-reasons] .scene-note", "A stale read");
     page.click("[data-testid=scene-next]");
     page.wait_for_text("[data-testid=scene-head]", "With the fix");
-    page.wait_for_text("[data-testid=scene-rule]", "both sides of a partition");
+    page.wait_for_text(".scene-said .scene-rule", "both sides of a partition");
     assert_eq!(scene_height(&page), height, "the scene must keep its size");
 
     // Back at the question, the run can be continued in the playground, with its write and its partition.
@@ -53,18 +53,13 @@ fn puzzle_can_be_played_through_with_the_keyboard() {
 
     // Get Tokyo elected, although its log lacks a confirmed write.
     for name in [
-        "Next",
-        "Next",
         "Tokyo: time out",
         "Deliver “AskVote” from Tokyo, term 2 to Lima, and bring the answer back",
     ] {
         press_by_keys(&page, name);
     }
     page.wait_for_text("[data-testid=scene-head]", "You did it.");
-    page.wait_for_text(
-        "[data-testid=board-status]",
-        "move 2: Lima voted for a candidate whose log was behind.",
-    );
+    page.wait_for_text("[data-testid=board]", "voted for a candidate whose log was behind");
     page.wait_for_text(".board-people", "found no value");
     let animation = "return getComputedStyle(document.querySelector('.f-fresh')).animationName";
     assert_eq!(page.script(animation), "none", "with reduced motion");

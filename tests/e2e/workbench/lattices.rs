@@ -25,12 +25,17 @@ fn reader_can_refute_the_initial_condition_by_hand() {
     let page = open_gift_exercise();
 
     // A merge adds an egg to a cart with milk.
-    for (number, title) in (1..).zip(["Alice tells", "Bob tells", "Berlin merges"]) {
+    for (title, words) in [
+        ("Alice tells", "Move 1"),
+        ("Bob tells", "Move 2"),
+        ("Berlin merges", "You did it"),
+    ] {
         page.click(&format!("[title^='{title}']"));
-        page.wait_for_text("[data-testid=caption]", &format!("Move {number}"));
+        page.wait_for_text("[data-testid=scene-head]", words);
     }
+    page.click("[data-pane=timeline]");
 
-    page.wait_for_text("[data-verdict=won]", "You did it");
+    page.wait_for_text("[data-testid=timeline] .wrong", "merge(1 milk, 1 egg)");
     page.wait_for_editor_text(".hole .condition", "1 > 1 is false");
     assert_accessible(&page, "a lattice");
 }

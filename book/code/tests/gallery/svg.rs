@@ -54,11 +54,20 @@ pub(super) fn labels(svg: &str) -> Vec<Label<'_>> {
     svg.split("<text").skip(1).map(Label::parse).collect()
 }
 
-/// Returns the texts within `reach` pixels of the height of a server's name, from left to right.
+/// Returns the height of the middle of a server's card, if it has one.
+fn middle_of_card(svg: &str, server: &str) -> Option<f64> {
+    let mut cards = svg.split("class=\"node server").skip(1);
+    let card = cards.find(|card| card.contains(&format!(">{server}<")))?;
+    let [top, height] = ["y", "height"].map(|name| attribute(card, name).parse::<f64>().unwrap());
+    Some(top + height / 2.0)
+}
+
+/// Returns the texts within `reach` pixels of the height of a server's card or name, from left to right.
 fn row<'a>(svg: &'a str, server: &str, reach: f64) -> Vec<&'a str> {
     let mut labels = labels(svg);
     labels.retain(|label| !label.is_on_piece);
-    let height = labels.iter().find(|label| label.text == server).expect(server).baseline;
+    let name = labels.iter().find(|label| label.text == server).map(|label| label.baseline);
+    let height = name.or_else(|| middle_of_card(svg, server)).expect(server);
     labels.retain(|label| (label.baseline - height).abs() < reach);
     labels.sort_by(|one, other| one.left.total_cmp(&other.left));
     labels.into_iter().map(|label| label.text).collect()

@@ -30,11 +30,11 @@ fn diverged_page() -> Page {
     let mut page = Page::open("calm/dom_pair");
     page.press("Berlin", "put tea");
     page.press("Tokyo", "put milk");
-    page.press("Tokyo", "→ Lima");
-    page.press("Berlin", "→ Tokyo");
+    page.press("Lima", "from Tokyo");
+    page.press("Tokyo", "from Berlin");
     page.press("Berlin", "put eggs");
-    page.press("Berlin", "→ Tokyo");
-    page.press("Lima", "→ Berlin");
+    page.press("Tokyo", "from Berlin");
+    page.press("Berlin", "from Lima");
     page
 }
 
@@ -64,7 +64,7 @@ fn reader_wins_the_scene_with_the_same_divergence() {
 fn dom_pair_brings_back_a_replaced_value_because_it_is_not_associative() {
     let mut page = diverged_page();
 
-    page.press("Berlin", "⇄ Tokyo");
+    page.press("Berlin", "⇄");
 
     assert_shows(&page.view().svg, "Berlin has eggs and milk and tea.");
     assert_eq!(page.failed_check(), Some("associative"));

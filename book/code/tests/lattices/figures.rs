@@ -1,5 +1,6 @@
 //! The figure of a lattice is computed from the code in the editor.
 
+use kvs_lesson::workbench::lattice::{EventCause, TimelineEvent};
 use kvs_lesson::workbench::{Draft, Exercise};
 
 use super::Page;
@@ -52,4 +53,29 @@ fn figure_becomes_a_chain_if_the_merge_picks_one_side() {
     page.write("if (theirs.milk, theirs.eggs) > (mine.milk, mine.eggs) { theirs } else { mine }");
 
     assert_eq!(count_edges(&mut page), 4, "a chain of 5 values");
+}
+
+/// Writes an event as its lane, its inputs and its result.
+fn describe(event: &TimelineEvent) -> String {
+    let inputs = match &event.cause {
+        EventCause::Update(name) => name.clone(),
+        EventCause::Gossip { mine: Some(mine), theirs, .. } => format!("{} and {}", mine.label, theirs.label),
+        EventCause::Gossip { mine: None, theirs, .. } => theirs.label.clone(),
+    };
+    format!("{}: {inputs} → {}", event.replica, event.result.label)
+}
+
+#[test]
+fn timeline_has_the_inputs_and_the_result_of_the_readers_merge() {
+    let mut page = Page::open("merge/swap");
+    page.press("Berlin", "I want 2");
+    page.press("Tokyo", "I want 3");
+    page.press("Berlin", "⇄");
+
+    page.write("mine * 10 + theirs");
+
+    let events: Vec<String> = page.view().events.iter().map(describe).collect();
+    let merges = ["1: 3 bottles and 2 bottles → 32 bottles", "0: 2 bottles and 3 bottles → 23 bottles"];
+    assert_eq!(events[..2], ["0: I want 2 → 2 bottles", "1: I want 3 → 3 bottles"]);
+    assert_eq!(events[2..], merges);
 }

@@ -58,11 +58,12 @@ impl Page {
         self.bench.session().unwrap().view().unwrap().clone()
     }
 
-    /// Presses one of a replica's buttons.
+    /// Presses one of a replica's buttons: an update, `from Tokyo` for waiting gossip, or `⇄`.
     fn press(&mut self, replica: &str, label: &str) {
         let view = self.view();
         let controls = view.replicas.iter().find(|controls| controls.name == replica).expect(replica);
-        let button = controls.buttons.iter().find(|button| button.label == label).expect(label);
-        self.bench.session_mut().unwrap().make_move(button.action.unwrap());
+        let gossip = controls.inbox.iter().flat_map(|gossip| [&gossip.deliver].into_iter().chain(&gossip.cross));
+        let button = controls.updates.iter().chain(gossip).find(|button| button.label == label).expect(label);
+        self.bench.session_mut().unwrap().make_move(button.action);
     }
 }

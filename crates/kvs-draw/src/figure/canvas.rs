@@ -148,22 +148,6 @@ impl Canvas {
         self.controls.push(button);
     }
 
-    /// Turns an area into the handle of a slider that moves through the run. It comes first in the tab order.
-    pub(super) fn slider(&mut self, area: Area, steps_done: usize, step_count: usize) {
-        let slider = rect_element(TARGET, area)
-            .key("control")
-            .at("rx", CONTROL_CORNER_RADIUS)
-            .with("tabindex", "0")
-            .with("role", "slider")
-            .with("aria-label", "Now")
-            .with("aria-valuemin", "0")
-            .with("aria-valuemax", step_count.to_string())
-            .with("aria-valuenow", steps_done.to_string())
-            .with("aria-valuetext", format!("after {steps_done} of {step_count} steps"))
-            .with("data-now", "");
-        self.controls.insert(0, slider);
-    }
-
     pub(super) fn dot(&mut self, look: Look, middle: Point, radius: f64) {
         self.shapes.push(
             styled("circle", look)

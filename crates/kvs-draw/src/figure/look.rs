@@ -45,6 +45,7 @@ pub(super) const STROKE: Look = PLAIN.with("stroke");
 pub(super) const OUTLINE: Look = PLAIN.with("outline");
 pub(super) const TINT: Look = PLAIN.with("tint");
 pub(super) const BAND: Look = PLAIN.with("band");
+pub(super) const LANE: Look = PLAIN.with("lane");
 pub(super) const AREA: Look = PLAIN.with("area");
 pub(super) const DOTS: Look = PLAIN.with("dots");
 pub(super) const ARROW: Look = PLAIN.with("arrow");
@@ -74,6 +75,7 @@ pub(super) const VEIL: Look = PLAIN.with("veil");
 
 // Colors that only figures use.
 pub(super) const NOW: Look = PLAIN.with("now");
+pub(super) const BLANK: Look = PLAIN.with("blank");
 pub(super) const GOLD: Look = PLAIN.with("gold");
 
 // Hooks for the playground's animations and tests. The figures' style sheet has no rules for them.

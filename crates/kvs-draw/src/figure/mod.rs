@@ -31,6 +31,7 @@ use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Figure, Guarantee};
 use kvs_process::time::Time;
+use kvs_sim::schedule::CardChoices;
 
 use self::canvas::{Canvas, MARGIN, NOTE_HEIGHT};
 pub use self::diagram::{
@@ -67,9 +68,8 @@ pub struct FigureOptions<'a> {
     pub spare_drag: Option<(f64, f64)>,
     /// Where the figure will be shown.
     pub mode: DisplayMode<'a>,
-    /// The names of the state fields that the space-time diagram shows for each server. If empty, the diagram shows its
-    /// default fields.
-    pub card_fields: &'a [String],
+    /// The order of the servers, and the parts of their state to show.
+    pub cards: &'a CardChoices,
     /// The guarantees that the scene is about. A figure calls no others broken, except for those of the store.
     pub stated_guarantees: &'a [Guarantee],
     /// The step that the space-time diagram circles.
@@ -91,7 +91,7 @@ impl FigureOptions<'_> {
             notes: &[],
             spare_drag: None,
             mode: DisplayMode::Screen,
-            card_fields: &[],
+            cards: CardChoices::NONE,
             stated_guarantees: &[],
             circle: None,
             moves: None,
@@ -104,7 +104,7 @@ impl FigureOptions<'_> {
 pub enum DisplayMode<'a> {
     /// On a page where the reader can play and rewind the run.
     Screen,
-    /// In an exported file. The figure needn't fit a screen, and has no animations or sliders.
+    /// In an exported file. The figure needn't fit a screen, and has no animations.
     File,
     /// In the debugger, where the space-time diagram shows a finished run with a cursor on one of its steps.
     Debugger(&'a StepCursor<'a>),
@@ -147,7 +147,7 @@ pub struct Drawing {
     pub height: f64,
     /// What the figure shows, in sentences for screen readers.
     pub description: String,
-    /// The time axis of [`Figure::Time`], or the slider of a puzzle on [`Figure::Disk`].
+    /// The time axis of [`Figure::Time`].
     pub axis: Option<Axis>,
 }
 
@@ -215,7 +215,7 @@ fn draw_contents(figure: Figure, run: RunView<'_>, canvas: &mut Canvas) -> Figur
     let without_axis = |height| FigureGeometry { height, axis: None };
     match figure {
         Figure::Time => diagram::draw(run, canvas),
-        Figure::Disk => disk::draw(run, canvas),
+        Figure::Disk => without_axis(disk::draw(run, canvas)),
         Figure::Logs => without_axis(logs::draw(run, canvas)),
         Figure::Votes => without_axis(votes::draw(run, canvas)),
         Figure::Versions => without_axis(versions::draw(run, canvas)),

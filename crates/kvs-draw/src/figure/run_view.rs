@@ -50,6 +50,18 @@ impl<'a> RunView<'a> {
         }
     }
 
+    /// Sorts servers into the author's order. Where she has none, a proxy comes first, as it does on a request's way.
+    pub(super) fn arranged(self, servers: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
+        let mut servers: Vec<NodeId> = servers.collect();
+        servers.sort_by_key(|server| self.rank(*server));
+        servers
+    }
+
+    pub(super) fn rank(self, server: NodeId) -> (usize, bool) {
+        let is_proxy = self.config.proxy() == Some(server);
+        (self.options.cards.rank(server, self.player.names()), !is_proxy)
+    }
+
     pub(super) fn hides(self, node: NodeId) -> bool {
         self.options
             .hidden

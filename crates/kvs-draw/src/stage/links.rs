@@ -10,8 +10,9 @@ use kvs_process::store::Role;
 use kvs_sim::{Input, TraceEvent};
 
 use super::frame::Frame;
-use super::labels::Labels;
+use super::labels::{Labels, Reach};
 use super::layout::{Layout, is_chain};
+use super::offers;
 use super::shapes::{TabStop, button, path, polyline, sign};
 use super::style::{Class, Styled};
 use super::view::ClusterView;
@@ -29,6 +30,8 @@ const BAR_PATH: &str = "M0-14V14";
 /// The mark for a one-way cut: an arrow that runs into the bar from the left.
 const ONE_WAY_BAR_PATH: &str = "M0-14V14M-22 0H-6M-12-6L-6 0-12 6";
 const MARK_SIZE: f64 = 16.0;
+/// More buttons for cutting would hide the links. A wall is then the better way.
+const CUT_BUTTONS_MAX: usize = 4;
 
 /// Returns the links that are drawn even if nothing is cut.
 pub(super) fn usual(view: &ClusterView<'_>, layout: &Layout) -> Vec<(NodeId, NodeId)> {
@@ -94,10 +97,32 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
         .link_tab_stop
         .filter(|link| links.contains(link))
         .or(links.first().copied());
-    links
-        .into_iter()
-        .filter_map(|link| draw_link(frame, link, (tab_stop == Some(link)).into(), labels))
-        .collect()
+    let offered = links.iter().filter(|link| view.offers_cut(**link)).count();
+    let mut elements = Vec::new();
+    for link in links {
+        let Some(mut element) = draw_link(frame, link, (tab_stop == Some(link)).into(), labels) else {
+            continue;
+        };
+        if view.offers_cut(link) && offered <= CUT_BUTTONS_MAX {
+            element = element.children(cut_button(frame, link, labels));
+        }
+        elements.push(element);
+    }
+    elements
+}
+
+/// Draws a button on a link that is up, if it has room for one.
+fn cut_button(frame: &Frame<'_>, (a, b): (NodeId, NodeId), labels: &mut Labels) -> Option<Element> {
+    const LABEL: &str = "Cut";
+    let view = frame.view;
+    if view.world.is_cut(a, b) || view.world.is_cut(b, a) {
+        return None;
+    }
+    let route = frame.layout.route(a, b)?;
+    let wanted = offers::button_area(LABEL, route.at(route.length() / 2.0));
+    let middle = labels.place(wanted, Reach::Exact)?;
+    let group = element("g").key(LABEL).class_if(view.marks_cut((a, b)), Class::Marked);
+    Some(offers::draw_button(group, LABEL, offers::button_area(LABEL, middle)))
 }
 
 fn draw_link(frame: &Frame<'_>, (a, b): (NodeId, NodeId), tab_stop: TabStop, labels: &mut Labels) -> Option<Element> {
@@ -115,7 +140,8 @@ fn draw_link(frame: &Frame<'_>, (a, b): (NodeId, NodeId), tab_stop: TabStop, lab
     };
 
     let name = format!("{}-{}", view.name(a), view.name(b));
-    let is_lit = *frame.highlight == Highlight::Link(a, b) || frame.selection == Selection::Link(a, b);
+    let is_hinted = mark.is_none() && view.marks_cut((a, b));
+    let is_lit = *frame.highlight == Highlight::Link(a, b) || frame.selection == Selection::Link(a, b) || is_hinted;
     let mut link = element("g")
         .key(name.clone())
         .class(Class::Link)

@@ -10,6 +10,7 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Key, Keyless, Value};
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
+use kvs_sim::schedule::CardChoices;
 
 /// How many clients get request buttons by default, when no scene specifies the buttons.
 const PEOPLE_WITH_BUTTONS: usize = 2;
@@ -29,10 +30,19 @@ pub struct StageOptions {
     pub shows_clocks: bool,
     /// Whether a click on a link opens its menu, instead of cutting or healing it at once.
     pub has_link_menus: bool,
-    /// The names of the fields to show on each server's card, such as `voted-for`. Unknown names are ignored.
-    pub card_fields: Vec<String>,
+    /// The order of the servers, and the parts of their state to show.
+    pub cards: CardChoices,
     /// The key that the scene is about. Labels leave this key out, so they show `1` instead of `x=1`.
     pub key: Option<Key>,
+    /// Whether the stage is that of a scene. A crashed server then shows its disk, and a log has no slots beyond its
+    /// end.
+    pub is_scene: bool,
+    /// The author's solution to the open task. Its kinds of faults get buttons.
+    pub authors_moves: Vec<Input>,
+    /// The fault that a hint points at.
+    pub marked_move: Option<Input>,
+    /// The index of the request button to press next.
+    pub marked_button: Option<usize>,
     /// Whether the stage currently ignores clicks.
     pub is_locked: bool,
 }
@@ -90,13 +100,34 @@ impl StageOptions {
         self.key.as_ref() == Some(key)
     }
 
+    /// Describes a request briefly, such as `x=1` for a put and `read x` for a get.
+    pub(super) fn request_words(&self, op: &KVSOperation) -> String {
+        match op {
+            KVSOperation::Put(key, value) | KVSOperation::PutIf(key, value, _) => self.pair_words(key, value.as_str()),
+            KVSOperation::Cas(key, old, new) => format!("{} if {old}", self.pair_words(key, new.as_str())),
+            KVSOperation::Get(key) if self.is_main_key(key) => "read".into(),
+            KVSOperation::Get(key) => format!("read {key}"),
+            KVSOperation::Batch(commands) => format!("batch of {}", commands.len()),
+            _ => op.to_string(),
+        }
+    }
+
+    /// Formats an entry as `x=1`, or just as `1` if `x` is the key that the scene is about.
+    fn pair_words(&self, key: &Key, value: &str) -> String {
+        if self.is_main_key(key) {
+            value.into()
+        } else {
+            format!("{key}={value}")
+        }
+    }
+
     /// Iterates over the servers that a person's buttons are explicitly addressed to.
     pub(super) fn servers_of(&self, client: NodeId) -> impl Iterator<Item = NodeId> {
         self.buttons_of(client).filter_map(|(_, button)| button.call.to)
     }
 
     /// Iterates over the buttons of a person, with their positions among all buttons.
-    pub(super) fn buttons_of(&self, client: NodeId) -> impl Iterator<Item = (usize, &RequestButton)> {
+    pub fn buttons_of(&self, client: NodeId) -> impl Iterator<Item = (usize, &RequestButton)> {
         self.buttons
             .iter()
             .enumerate()
@@ -130,6 +161,15 @@ fn default_requests(player: &Player, key: Option<Key>) -> Vec<KVSOperation> {
 }
 
 impl RequestButton {
+    /// Returns the words on the button.
+    pub fn text(&self, player: &Player, options: &StageOptions) -> String {
+        let op = self.next_op(player);
+        self.label.clone().unwrap_or_else(|| match op {
+            KVSOperation::Put(..) | KVSOperation::PutIf(..) => format!("write {}", options.request_words(&op)),
+            _ => options.request_words(&op),
+        })
+    }
+
     /// Returns the request that a click would send at the player's current moment.
     pub fn input(&self, player: &Player) -> Input {
         Input::Call {

@@ -1,8 +1,6 @@
 //! Draws clients as people: a card with an icon in the client's color, a name, the latest result, and buttons that send
 //! requests.
 
-use kvs_process::model::KVSOperation;
-
 use super::frame::Frame;
 use super::layout::Seat;
 use super::shapes::{Anchor, FittedText, Phrase, TabStop, button, group, hit_rect, path, rect};
@@ -95,11 +93,7 @@ pub(super) fn draw_buttons(frame: &Frame<'_>) -> Vec<Element> {
     let mut elements = Vec::new();
     for seat in &frame.layout.seats {
         for ((index, request), area) in view.options.buttons_of(seat.client).zip(&seat.buttons) {
-            let op = request.next_op(view.player);
-            let label = request.label.clone().unwrap_or_else(|| match op {
-                KVSOperation::Put(..) | KVSOperation::PutIf(..) => format!("write {}", view.request_words(&op)),
-                _ => view.request_words(&op),
-            });
+            let label = request.text(view.player, view.options);
 
             // Lines that run together would differ from the name by which voice control finds the button.
             let mut lines = FittedText::new(&label, area.shrunk(PADDING), FONT_SIZE).draw(area.middle());
@@ -110,6 +104,7 @@ pub(super) fn draw_buttons(frame: &Frame<'_>) -> Vec<Element> {
             let action = element("g")
                 .key(index.to_string())
                 .class(Class::Action)
+                .class_if(view.options.marked_button == Some(index), Class::Marked)
                 .hue(view.hue_of(seat.client))
                 .with("data-button", index.to_string())
                 .with("aria-disabled", view.options.is_locked.to_string())

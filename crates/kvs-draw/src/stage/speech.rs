@@ -4,7 +4,7 @@
 //! write, the bubble shows that too.
 
 use kvs_explain::rounds::Episode;
-use kvs_player::is_open_traffic;
+use kvs_player::{Player, is_open_traffic};
 use kvs_process::client::ClientNode;
 use kvs_process::message::Message;
 use kvs_process::model::{KVSOperation, KVSResponse, OperationKind, Outcome, Value};
@@ -12,6 +12,7 @@ use kvs_process::process::NodeId;
 use kvs_sim::check::AnomalyKind;
 use kvs_sim::{Input, Operation, TraceEvent};
 
+use super::options::StageOptions;
 use super::style::Class;
 use super::view::ClusterView;
 
@@ -63,6 +64,12 @@ impl Speech {
 pub(super) struct Speaker<'a> {
     pub(super) view: &'a ClusterView<'a>,
     pub(super) client: NodeId,
+}
+
+/// Returns the words on a client's card: her latest request, its result, or a notification.
+pub fn words_of_client(player: &Player, options: &StageOptions, client: NodeId) -> Option<String> {
+    let view = &ClusterView::new(player, options);
+    Some(Speaker { view, client }.speech()?.words)
 }
 
 impl Speaker<'_> {
@@ -122,7 +129,7 @@ impl Speaker<'_> {
         let (number, operation) = operations.next()?;
         let request = match operation.op() {
             KVSOperation::Put(key, value) | KVSOperation::PutIf(key, value, _) => format!("{key}={value}"),
-            other => self.view.request_words(other),
+            other => self.view.options.request_words(other),
         };
         let Some(ended) = operation.ended.as_ref().filter(|ended| ended.at <= now) else {
             return Some(Speech::waiting(match self.view.player.waiting_calls(self.client) {

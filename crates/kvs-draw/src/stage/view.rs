@@ -4,13 +4,14 @@ use std::cell::OnceCell;
 
 use kvs_explain::rounds::{Cell, Update};
 use kvs_player::{Followed, Player, RecentWrites};
-use kvs_process::model::{KVSOperation, Key, OperationKind, Value, Version};
+use kvs_process::model::{Key, OperationKind, Value, Version};
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
 use kvs_process::status::LogEntry;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
+use kvs_sim::schedule::SceneHeader;
 use kvs_sim::world::World;
 
 use super::options::StageOptions;
@@ -85,6 +86,11 @@ impl<'a> ClusterView<'a> {
     /// Returns the nodes that are shown, in the order of their IDs.
     pub(super) fn nodes(&self) -> Vec<NodeId> {
         [&self.servers[..], &self.people].concat()
+    }
+
+    /// Sorts servers into the author's order.
+    pub(super) fn arrange(&self, servers: &mut [NodeId]) {
+        servers.sort_by_key(|server| self.options.cards.rank(*server, self.player.names()));
     }
 
     pub(super) fn name(&self, node: NodeId) -> &'a str {
@@ -166,13 +172,13 @@ impl<'a> ClusterView<'a> {
         hue_of_client(self.config, client)
     }
 
-    /// Formats an entry as `x=1`, or just as `1` if `x` is the key that the scene is about.
-    fn pair_words(&self, key: &Key, value: &str) -> String {
-        if self.options.is_main_key(key) {
-            value.into()
-        } else {
-            format!("{key}={value}")
+    /// Like [`entry_words`], with only a dash for a no-op that the author has hidden.
+    pub(super) fn entry_words(&self, entry: &LogEntry) -> (String, Hue) {
+        let hides_no_ops = self.options.hidden.iter().any(|name| name == SceneHeader::NO_OP);
+        if hides_no_ops && entry.command == Some(LogCommand::Noop) {
+            return ("–".into(), MUTED_HUE);
         }
+        entry_words(self.player, entry)
     }
 
     /// Returns the color of the client who wrote a value. It is gray if that client is unknown, or has since replaced
@@ -189,18 +195,6 @@ impl<'a> ClusterView<'a> {
             format!(" v{version}")
         } else {
             String::new()
-        }
-    }
-
-    /// Describes a request briefly, such as `x=1` for a put and `read x` for a get.
-    pub(super) fn request_words(&self, op: &KVSOperation) -> String {
-        match op {
-            KVSOperation::Put(key, value) | KVSOperation::PutIf(key, value, _) => self.pair_words(key, value.as_str()),
-            KVSOperation::Cas(key, old, new) => format!("{} if {old}", self.pair_words(key, new.as_str())),
-            KVSOperation::Get(key) if self.options.is_main_key(key) => "read".into(),
-            KVSOperation::Get(key) => format!("read {key}"),
-            KVSOperation::Batch(commands) => format!("batch of {}", commands.len()),
-            _ => op.to_string(),
         }
     }
 }

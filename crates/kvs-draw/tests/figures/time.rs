@@ -3,6 +3,7 @@
 use kvs_draw::figure::{Drawing, FigureOptions, draw, to_svg};
 use kvs_player::{Command, Player};
 use kvs_process::store::Figure;
+use kvs_sim::schedule::CardChoices;
 
 use super::{all_texts, coordinate, draw_medium, place_of, with_class};
 use crate::drawing::{attribute, parts};
@@ -152,9 +153,12 @@ fn cards_have_the_chosen_fields_unless_the_stage_shows_them() {
         zoo raft
         put cart=milk expect ok
     ");
-    let fields = ["voted-for".into(), "disk".into()];
+    let cards = CardChoices {
+        fields: vec!["voted-for".into(), "disk".into()],
+        ..CardChoices::default()
+    };
     let mut options = FigureOptions {
-        card_fields: &fields,
+        cards: &cards,
         ..FigureOptions::new(900.0, 400.0)
     };
 
@@ -162,7 +166,7 @@ fn cards_have_the_chosen_fields_unless_the_stage_shows_them() {
     options.has_stage = true;
     let beside_stage = draw(Figure::Time, &player, &options);
 
-    assert_eq!(picture::texts(&alone.root, "field").len(), 3 * fields.len());
+    assert_eq!(picture::texts(&alone.root, "field").len(), 3 * cards.fields.len());
     assert_eq!(picture::texts(&beside_stage.root, "server"), [""; 0]);
 }
 

@@ -1,5 +1,6 @@
 //! Tests of the stage, the animated picture of the cluster.
 
+mod choices;
 mod clients;
 mod consensus;
 mod links;

@@ -139,7 +139,7 @@ fn a_store_without_rumors_shows_none_and_refuses_their_field() {
 fn an_author_can_choose_the_field() {
     let schedule = parse_schedule("zoo replicated\ncard rumors").unwrap();
     let options = StageOptions {
-        card_fields: schedule.header.card,
+        cards: schedule.header.cards,
         ..StageOptions::default()
     };
 

@@ -5,6 +5,7 @@
 
 use kvs_draw::stage::StageOptions;
 use kvs_process::process::NodeId;
+use kvs_sim::schedule::CardChoices;
 
 use super::{drawn, drawn_on_phone};
 use crate::drawing::attribute;
@@ -33,7 +34,10 @@ fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
     ");
     let notes = vec![(NodeId(0), "follows".into())];
     let options = StageOptions {
-        card_fields: vec!["voted-for".into()],
+        cards: CardChoices {
+            fields: vec!["voted-for".into()],
+            ..CardChoices::default()
+        },
         notes,
         ..StageOptions::default()
     };

@@ -21,6 +21,7 @@ mod keyframes;
 mod narration;
 mod playback;
 mod recent_writes;
+mod recoveries;
 mod replay_state;
 mod routed_message;
 mod routine;
@@ -33,6 +34,7 @@ mod timeline;
 mod window;
 
 use std::cell::{Ref, RefCell};
+use std::rc::Rc;
 use std::sync::Arc;
 
 use kvs_process::process::NodeId;
@@ -51,6 +53,7 @@ pub use self::fingerprint::Fingerprint;
 use self::follow::{Arrival, Follower};
 pub use self::follow::{FlightPhase, Followed, Following, ShownFlight, VANISHING_MS};
 pub use self::recent_writes::{ClientWrite, RecentWrites, is_open_traffic};
+use self::recoveries::Recoveries;
 pub use self::routed_message::{LOSS_SHOWN, LostMessage, RoutedMessage, recent_losses};
 use self::routine::DeliveryPreviews;
 pub use self::routine::MessageClassifier;
@@ -89,6 +92,7 @@ pub struct Player {
     /// Caches, for each message in flight, whether delivering it would change its receiver. Playback speeds up for
     /// periodic messages that would change nothing.
     previews: RefCell<DeliveryPreviews>,
+    recoveries: RefCell<Recoveries>,
 }
 
 /// The settings that carry over when the run is replaced.
@@ -127,6 +131,7 @@ impl Player {
             follower: Follower::default(),
             position: None,
             previews: RefCell::default(),
+            recoveries: RefCell::default(),
         }
     }
 
@@ -291,6 +296,11 @@ impl Player {
     /// some states after the current moment.
     pub fn server_states(&self) -> Ref<'_, [RecordedState]> {
         self.timeline.server_states(self.is_playing)
+    }
+
+    /// Returns the world as it would be if a crashed server restarted now. That server then has what its disk holds.
+    pub fn world_after_restart(&self, server: NodeId) -> Rc<World> {
+        self.recoveries.borrow_mut().after_restart(self.world(), server)
     }
 
     /// Like [`server_states`](Self::server_states), but ends at the current moment.

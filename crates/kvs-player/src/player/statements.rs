@@ -11,7 +11,7 @@ use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{Line, LineError, LineProblem, ParseError, RunLimits, Schedule, Statement};
+use kvs_sim::schedule::{Line, LineError, LineProblem, MessageChoice, ParseError, RunLimits, Schedule, Statement};
 use kvs_sim::{Pattern, Recording};
 
 use super::Player;
@@ -188,9 +188,8 @@ pub fn parse_highlight(player: &Player, text: &str) -> Result<Highlight, Stateme
     // To parse the text as a message pattern, make it the argument of a statement that takes one.
     if let Ok(parsed) = parse(player, &format!("hold {text}"))
         && let Some(line) = parsed.lines.into_iter().next()
-        && let Statement::Message {
-            pattern, index: None, ..
-        } = line.statement
+        && let Statement::Message { pattern, choice, .. } = line.statement
+        && choice == MessageChoice::default()
     {
         return Ok(Highlight::Messages(pattern));
     }

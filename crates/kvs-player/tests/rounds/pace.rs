@@ -81,7 +81,7 @@ fn final_tallies(player: &mut Player, server: &str, lines: usize) -> Vec<String>
         .unwrap()
         .tallies_of(server, player.progress(), None, lines);
     let full = tallies.into_iter().filter(|tally| tally.is_full());
-    full.map(|tally| tally.words()).collect()
+    full.map(Tally::words).collect()
 }
 
 #[test]

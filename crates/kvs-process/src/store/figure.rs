@@ -52,6 +52,20 @@ impl Figure {
         Self::ALL.into_iter().find(|figure| figure.name() == name)
     }
 
+    /// Returns the word on the switch that brings the figure up.
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Time => "Timeline",
+            Self::Logs => "Logs",
+            Self::Votes => "Votes",
+            Self::Versions => "Versions",
+            Self::Ring => "Ring",
+            Self::Lanes => "Transactions",
+            Self::Load => "Load",
+            Self::Disk => "Disk",
+        }
+    }
+
     /// Returns the figure's heading.
     pub fn title(self) -> &'static str {
         match self {

@@ -87,6 +87,7 @@ impl ReportedRun {
             text: "Make the store fail.".into(),
             goals: expectations.iter().take(1).cloned().collect(),
             done: None,
+            conditional_done: Vec::new(),
             is_puzzle: true,
         })];
         statements.extend(solution(&play));

@@ -12,7 +12,7 @@ use kvs_process::options::OptionValue;
 use kvs_process::store::LinkOptions;
 
 use super::run::selectable_messages;
-use super::{Line, Schedule, Statement};
+use super::{Line, MessageChoice, Schedule, Statement};
 use crate::world::{Moment, World};
 use crate::{Fate, Input, Pattern, Recording, Replay};
 
@@ -63,10 +63,10 @@ fn advance_statement(replay: &Replay, moment: Moment) -> Statement {
 pub fn puzzle_statement(input: &Input, world: &World) -> Option<Statement> {
     let mut statement = input_statement(input, world)?;
     if let Input::Message { id, .. } = input
-        && let Statement::Message { pattern, index, .. } = &mut statement
+        && let Statement::Message { pattern, choice, .. } = &mut statement
         && selectable_messages(pattern, world).last() == Some(*id)
     {
-        *index = None;
+        choice.number = None;
     }
     Some(statement)
 }
@@ -87,12 +87,12 @@ fn input_statement(input: &Input, world: &World) -> Option<Statement> {
         Input::Hold(pattern) => Statement::Message {
             fate: Fate::Hold,
             pattern,
-            index: None,
+            choice: MessageChoice::default(),
         },
         Input::Release(pattern) => Statement::Message {
             fate: Fate::Release,
             pattern,
-            index: None,
+            choice: MessageChoice::default(),
         },
         Input::Message { id, fate } => {
             let envelopes = world.in_flight();
@@ -102,7 +102,10 @@ fn input_statement(input: &Input, world: &World) -> Option<Statement> {
             Statement::Message {
                 fate,
                 pattern,
-                index: u32::try_from(index + 1).ok(),
+                choice: MessageChoice {
+                    contents: None,
+                    number: u32::try_from(index + 1).ok(),
+                },
             }
         }
         Input::PacketLoss(PacketLoss { requests, replies }) => Statement::PacketLoss {

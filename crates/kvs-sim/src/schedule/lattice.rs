@@ -1,8 +1,8 @@
 //! The description of a scene about a mergeable value, such as a CRDT.
 //!
-//! The reader writes the value's code, and then updates and merges replicas by hand. A figure draws the states as a
-//! lattice, in which a correct merge moves a replica up to the join (⊔) of two states. A search tests the reader's code
-//! against the scene's [`LatticeCheck`]s.
+//! The reader writes the value's code, and then updates and merges replicas on a timeline. A second view draws the
+//! states as a lattice, in which a correct merge moves a replica up to the join (⊔) of two states. A search tests the
+//! reader's code against the scene's [`LatticeCheck`]s.
 
 use alloc::string::String;
 use alloc::vec::Vec;
@@ -20,6 +20,8 @@ pub struct LatticeScene {
     pub figure_depth: u8,
     /// Whether the figure shows the full contents of each state below the state's label.
     pub shows_contents: bool,
+    /// Whether the scene opens on the order of the states, and not on the timeline.
+    pub opens_on_order: bool,
     /// The instruction for the reader.
     pub text: String,
     /// For each replica, the names of the updates that it offers as buttons.
@@ -110,9 +112,10 @@ impl LatticeCheck {
 impl fmt::Display for LatticeScene {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let contents = if self.shows_contents { " contents" } else { "" };
+        let first = if self.opens_on_order { " first" } else { "" };
         writeln!(
             f,
-            "lattice search {} draw {}{contents}: {}",
+            "lattice search {} draw {}{contents}{first}: {}",
             self.search_depth,
             self.figure_depth,
             in_quotes(&self.text)

@@ -21,6 +21,7 @@
 #![doc = include_str!("language.md")]
 
 pub(crate) mod arrivals;
+mod cards;
 mod error;
 mod from_recording;
 mod lattice;
@@ -38,6 +39,7 @@ use alloc::vec::Vec;
 
 use kvs_process::store::{Catalog, ClusterConfig, Names};
 
+pub use self::cards::CardChoices;
 pub use self::error::{ParseError, ParseProblem};
 pub use self::from_recording::puzzle_statement;
 pub use self::lattice::{LatticeCheck, LatticeGoal, LatticeScene};
@@ -51,10 +53,10 @@ pub use self::run::{
     ScheduleOutcome,
 };
 pub use self::scene::{
-    AllowedMove, ChapterRole, CodeChoice, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask, SceneButton,
-    SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
+    AllowedMove, ChapterRole, CodeChoice, Control, Excerpt, FigurePlace, FoldedLines, Hole, OptionControl, OrderTask,
+    SceneButton, SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
 };
-pub use self::statement::{ExpectedOutcome, QuizAnswer, ServerFault, Statement, Task};
+pub use self::statement::{ExpectedOutcome, MessageChoice, QuizAnswer, ServerFault, Statement, Task};
 pub use self::vocabulary::{message_kinds, timer_names};
 use crate::Recording;
 use crate::world::Observer;
@@ -62,7 +64,7 @@ use crate::world::Observer;
 /// The latest version of the language. A schedule without a `version` line is in version 1.
 ///
 /// Raise it, and have the printer write that line, if a text changes its meaning or the printer writes something new.
-pub const LANGUAGE_VERSION: u32 = 1;
+pub const LANGUAGE_VERSION: u32 = 2;
 
 /// A parsed schedule: a store, and what happens in its simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Figure, Guarantee};
 
-use super::{LatticeScene, QuizAnswer, Statement};
+use super::{CardChoices, LatticeScene, QuizAnswer, Statement};
 use crate::ManualNetwork;
 
 /// The parsed header lines of a scene. A plain schedule has the default header.
@@ -23,9 +23,9 @@ pub struct SceneHeader {
     pub rule: Option<String>,
     /// A figure to show in addition to the stage.
     pub figure: Option<Figure>,
-    /// Whether the figure takes the place of the stage.
-    pub hides_stage: bool,
-    /// The function of the protocol that is shown beside the stage.
+    /// Where the figure goes.
+    pub figure_place: FigurePlace,
+    /// The function of the protocol that is shown with the stage.
     pub code: Option<CodeChoice>,
     /// The nodes and message kinds that the stage and the figure leave out, by name.
     pub hidden: Vec<String>,
@@ -49,8 +49,8 @@ pub struct SceneHeader {
     pub lattice: Option<LatticeScene>,
     /// Exercises in ordering the run's operations, which the reader solves before the stage appears.
     pub orders: Vec<OrderTask>,
-    /// The fields to show on each server's status card, such as `term` and `voted-for`. Empty means all fields.
-    pub card: Vec<String>,
+    /// The order and the contents of the servers' cards.
+    pub cards: CardChoices,
     /// Whether clients get their own lines in a puzzle's diagram, even if their messages are delivered automatically.
     pub shows_people: bool,
     /// Which messages a puzzle delivers automatically, and which are left to the reader.
@@ -62,7 +62,27 @@ pub struct SceneHeader {
     pub finish: Option<SceneButton>,
 }
 
-/// Chooses the function that a scene shows beside the stage.
+/// Where a scene's figure goes. A frame shows one picture at a time.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum FigurePlace {
+    /// In front of the stage or behind it, whichever suits the moment.
+    #[default]
+    Automatic,
+    /// In front of the stage, until the reader switches.
+    First,
+    /// Behind the stage, until the reader switches.
+    Second,
+    /// In place of the stage.
+    Alone,
+}
+
+impl FigurePlace {
+    /// The words with which a `figure` line may end.
+    pub(super) const KEYWORDS: [(&str, Self); 3] =
+        [("first", Self::First), ("second", Self::Second), ("alone", Self::Alone)];
+}
+
+/// Chooses the function that a scene shows with the stage.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CodeChoice {
     /// The one that has just run.
@@ -76,12 +96,13 @@ impl SceneHeader {
     pub const SPEEDS: [&str; 11] = ["1/50", "1/20", "1/10", "1/5", "1/2", "1", "2", "5", "10", "20", "50"];
     /// A special name for `hide`, which stops figures from labeling log entries and proposals as no-ops.
     pub const NO_OP: &str = "no-op";
-    /// The fields that a server's status card can show in every store. `disk` shows whether all writes are synced.
-    pub const COMMON_CARD_FIELDS: [&str; 5] = ["term", "log", "values", "tally", "disk"];
-    /// The field that says whether a server has heard of the latest write, and still spreads it as a rumor.
-    pub const RUMORS: &str = "rumors";
     /// The maximum number of settings and sliders in a scene, taken together.
     pub const CONTROLS_MAX: usize = 2;
+
+    /// Whether the figure takes the place of the stage.
+    pub fn hides_stage(&self) -> bool {
+        self.figure_place == FigurePlace::Alone
+    }
 
     /// Returns the part of the listing that the reader writes.
     pub fn hole(&self) -> Option<&Hole> {
@@ -107,7 +128,7 @@ impl SceneHeader {
         !self.hidden.is_empty()
             || !self.buttons.is_empty()
             || !self.controls.is_empty()
-            || !self.card.is_empty()
+            || self.cards != *CardChoices::NONE
             || self.has_puzzle_lines()
     }
 }
@@ -267,8 +288,18 @@ pub struct OptionControl {
     pub label: String,
     /// The values to choose from, in their canonical spelling.
     pub values: Vec<String>,
+    /// The values that the author has labeled, each with its label.
+    pub labels: Vec<(String, String)>,
     /// Whether the values are consecutive numbers, in which case the control is drawn as a slider.
     pub is_range: bool,
+}
+
+impl OptionControl {
+    /// Returns the author's label for a value.
+    pub fn label_of(&self, value: &str) -> Option<&str> {
+        let (_, label) = self.labels.iter().find(|(labeled, _)| labeled == value)?;
+        Some(label)
+    }
 }
 
 /// A slider that executes a statement whenever the reader picks a number.

@@ -53,12 +53,11 @@ pub enum Statement {
         requests: Option<Probability>,
         replies: Option<Probability>,
     },
-    /// Drops, holds, releases, delivers or duplicates messages that match `pattern`. If `index` is set, it picks one of
-    /// the matches, counting from 1 for the oldest.
+    /// Drops, holds, releases, delivers or duplicates messages that match `pattern`.
     Message {
         fate: Fate,
         pattern: Pattern,
-        index: Option<u32>,
+        choice: MessageChoice,
     },
     /// Lets this much time pass.
     Run(Span),
@@ -150,8 +149,20 @@ pub struct Task {
     pub goals: Vec<Statement>,
     /// The message that is shown once the task is solved.
     pub done: Option<String>,
+    /// The messages that take the place of `done` in some runs. The first whose condition holds is shown. A condition
+    /// is an expectation, or a [`Statement::Set`] for a setting.
+    pub conditional_done: Vec<(Statement, String)>,
     /// Whether the task is a puzzle, in which time stands still and the reader delivers each message by hand.
     pub is_puzzle: bool,
+}
+
+/// Picks one of the messages that match a pattern. The default picks none in particular.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MessageChoice {
+    /// Words that the message's contents must have, such as `x=1`.
+    pub contents: Option<String>,
+    /// The position among the remaining matches, counting from 1 for the oldest.
+    pub number: Option<u32>,
 }
 
 /// An answer that readers can choose, with its explanation.

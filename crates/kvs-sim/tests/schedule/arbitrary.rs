@@ -11,7 +11,7 @@ use kvs_process::random::Probability;
 use kvs_process::store::{ClusterConfig, Guarantee};
 use kvs_process::time::{Span, Time};
 use kvs_sim::schedule::{
-    ExpectedOutcome, Line, QuizAnswer, SceneHeader, Schedule, Statement, message_kinds, timer_names,
+    ExpectedOutcome, Line, MessageChoice, QuizAnswer, SceneHeader, Schedule, Statement, message_kinds, timer_names,
 };
 use kvs_sim::{CLOCK_SPEEDS, Input, Links, Pattern, SLOWDOWN_MAX};
 use proptest::prelude::*;
@@ -175,9 +175,14 @@ fn network_statement(config: &ClusterConfig) -> impl Strategy<Value = Statement>
         (
             proptest::sample::select(&FATES[..]),
             pattern(nodes, kinds.clone()),
+            proptest::option::of("[a-z =\"]{0,8}"),
             proptest::option::of(1..u32::MAX)
         )
-            .prop_map(|(fate, pattern, index)| Statement::Message { fate, pattern, index }),
+            .prop_map(|(fate, pattern, contents, number)| Statement::Message {
+                fate,
+                pattern,
+                choice: MessageChoice { contents, number }
+            }),
         pattern(nodes, kinds.clone())
             .prop_map(Input::DropNext)
             .prop_map(Statement::Act),

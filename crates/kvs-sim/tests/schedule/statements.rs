@@ -194,3 +194,37 @@ fn failed_run_is_recorded_up_to_the_failed_line() {
     assert_eq!(outcome.recording.inputs().len(), 1);
     assert_eq!(outcome.history.operations().len(), 1);
 }
+
+#[test]
+fn a_message_can_be_chosen_by_its_contents() {
+    let failure_of = |words: &str| {
+        let schedule = parse_schedule(&format!(
+            "zoo local clients=2
+            hold all
+            C1: put x=12
+            C2: put x=1
+            deliver Request with \"{words}\"
+            expect S1 x = 1"
+        ));
+        let outcome = schedule.unwrap().run(&mut ());
+        outcome.failure.map(|failure| failure.to_string())
+    };
+
+    assert_eq!(failure_of("x=1"), None);
+    let failure = failure_of("x=2").unwrap();
+    assert!(failure.contains(r#"Request C1->S1 with "put x=12""#), "{failure}");
+}
+
+#[test]
+fn a_choice_by_contents_without_any_match_lists_the_other_messages() {
+    let schedule = parse_schedule(
+        r#"zoo local
+        hold all
+        put x=1
+        deliver Response with "ok""#,
+    );
+
+    let failure = schedule.unwrap().run(&mut ()).failure.unwrap().to_string();
+
+    assert!(failure.contains("Request C1->S1"), "{failure}");
+}

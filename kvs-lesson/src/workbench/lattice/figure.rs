@@ -11,6 +11,7 @@ use super::checks::LatticeViolation;
 use super::cluster::{LatticeCluster, LatticeMove, update_at};
 use super::model::LatticeModel;
 use super::table::StateId;
+use super::timeline::ShownValue;
 
 /// The maximum number of states that the figure draws for context, whether or not the run reaches them.
 const BACKGROUND_MAX: usize = 20;
@@ -71,15 +72,15 @@ impl LatticeModel {
     }
 
     fn node(&mut self, state: StateId) -> Result<LatticeNode, Error> {
-        let shows_contents = self.scene.shows_contents && state != StateId::BOTTOM;
+        let ShownValue {
+            label,
+            contents,
+            answer,
+        } = self.shown_value(state)?;
         Ok(LatticeNode {
-            contents: if shows_contents {
-                self.table.contents(state, &self.names)
-            } else {
-                String::new()
-            },
-            label: self.table.label(state)?,
-            answer: self.answer(state)?.as_deref().map(String::from),
+            label,
+            contents: contents.unwrap_or_default(),
+            answer,
         })
     }
 

@@ -52,6 +52,7 @@ impl LatticeModel {
             search_depth: 0,
             figure_depth: 1,
             shows_contents: false,
+            opens_on_order: false,
             text: String::new(),
             replicas: vec![buttons; LatticeScene::REPLICAS_MAX],
             checks: vec![LatticeCheck::Convergent],

@@ -18,6 +18,7 @@ mod load;
 mod model;
 mod search;
 mod table;
+mod timeline;
 mod view;
 
 use kvs_interpreter::Error;
@@ -28,7 +29,8 @@ pub use self::counterexample::LatticeFailure;
 pub use self::exhaustive::LatticeVerdict;
 pub(super) use self::gossip::Judgment;
 pub(super) use self::model::LatticeModel;
-pub use self::view::{LatticeView, ReplicaButton, ReplicaView};
+pub use self::timeline::{EventCause, ShownValue, TimelineEvent};
+pub use self::view::{LatticeView, ReplicaButton, ReplicaView, WaitingGossip};
 
 /// The maximum number of moves in a run.
 const MOVES_MAX: usize = 40;
@@ -36,10 +38,20 @@ const MOVES_MAX: usize = 40;
 /// How much of a puzzle the search solves for the reader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Help {
-    /// Makes only the next move toward a solution.
+    /// Marks only the next move toward a solution.
     Hint,
     /// A shortest solution, from the start.
     Solution,
+}
+
+/// The two pictures of a lattice's run.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum LatticePicture {
+    /// A lane for each replica, with the gossip between them.
+    #[default]
+    Timeline,
+    /// The Hasse diagram of the states.
+    Order,
 }
 
 /// The moves that have been made in the lattice figure. When the reader edits the code, they are replayed with the new
@@ -49,6 +61,8 @@ pub struct LatticeSession {
     moves: Vec<LatticeMove>,
     shown: usize,
     reader_moved_last: bool,
+    hint: Option<LatticeMove>,
+    picture: LatticePicture,
     view: Option<LatticeView>,
     is_stale: bool,
 }
@@ -64,9 +78,24 @@ impl LatticeSession {
         self.shown
     }
 
-    /// Whether the last move came from the reader, rather than from a hint or a test.
+    /// Whether the last move came from the reader, rather than from the solution or a test.
     pub fn reader_moved_last(&self) -> bool {
         self.reader_moved_last
+    }
+
+    /// The move that a hint points at.
+    pub fn hint(&self) -> Option<LatticeMove> {
+        self.hint
+    }
+
+    /// The picture that is shown.
+    pub fn picture(&self) -> LatticePicture {
+        self.picture
+    }
+
+    /// Switches to a picture.
+    pub fn show_picture(&mut self, picture: LatticePicture) {
+        self.picture = picture;
     }
 
     /// Whether the run has no room for another move.
@@ -91,6 +120,7 @@ impl LatticeSession {
             self.moves.push(next);
             self.shown = self.moves.len();
             self.reader_moved_last = true;
+            self.hint = None;
         }
     }
 
@@ -99,15 +129,28 @@ impl LatticeSession {
         self.shown = moves.len();
         self.moves = moves;
         self.reader_moved_last = false;
+        self.hint = None;
+    }
+
+    /// Shows the result of a search for help. The moves of a hint end with the one to mark. They begin again if the
+    /// reader's own can't win anymore.
+    pub(super) fn receive_help(&mut self, mut moves: Vec<LatticeMove>, help: Help) {
+        let hint = if help == Help::Hint { moves.pop() } else { None };
+        if hint.is_none() || moves != self.moves[..self.shown] {
+            self.replace(moves);
+        }
+        self.hint = hint;
     }
 
     /// Shows the state after this many moves, or the end of the run if it has fewer.
     pub(super) fn show(&mut self, moves: usize) {
         self.shown = moves.min(self.moves.len());
+        self.hint = None;
     }
 
     pub(super) fn mark_stale(&mut self) {
         self.is_stale = true;
+        self.hint = None;
     }
 
     /// Stores a worker's view of the current code, and returns the code's error or panic, if any. After an error, the

@@ -1,7 +1,7 @@
 //! Turns one moment of a lattice's run into what the playground shows.
 //!
-//! A worker replays the moves with the reader's code, and builds a [`LatticeView`]: the figure, a caption for the last
-//! move, each replica's buttons, and the values to show beside the code.
+//! A worker replays the moves with the reader's code, and builds a [`LatticeView`]: both pictures, a caption for the
+//! last move, each replica's buttons, and the values to show beside the code.
 
 use kvs_interpreter::{Error, LineValues};
 use kvs_sim::schedule::LatticeCheck;
@@ -10,12 +10,15 @@ use serde::{Deserialize, Serialize};
 use super::checks::LatticeViolation;
 use super::cluster::{LatticeCluster, LatticeMove};
 use super::model::LatticeModel;
+use super::timeline::{ShownValue, TimelineEvent};
 
 /// Everything that the playground shows for one moment of a lattice's run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LatticeView {
-    /// The figure, as SVG markup.
+    /// The Hasse diagram, as SVG markup.
     pub svg: String,
+    /// The timeline up to this moment.
+    pub events: Vec<TimelineEvent>,
     /// The last move, in a sentence.
     pub caption: String,
     /// The violation that the replicas show now, in a sentence or two.
@@ -37,19 +40,38 @@ pub struct ReplicaView {
     pub name: String,
     /// For each client, the number of its updates that have reached this replica.
     pub update_counts: Vec<u32>,
-    /// The buttons for the moves that start at this replica.
-    pub buttons: Vec<ReplicaButton>,
+    /// Its current value.
+    pub value: ShownValue,
+    /// Whether a check fails here.
+    pub is_wrong: bool,
+    /// The buttons for its client's updates.
+    pub updates: Vec<ReplicaButton>,
+    /// The gossip of each other replica that has a value.
+    pub inbox: Vec<WaitingGossip>,
+}
+
+/// A message with a replica's current value, which the reader can deliver any number of times.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WaitingGossip {
+    /// The sender's value.
+    pub value: ShownValue,
+    /// Whether the sender has heard of an update that the receiver hasn't.
+    pub has_news: bool,
+    /// The button that delivers the message.
+    pub deliver: ReplicaButton,
+    /// The button that lets it cross a message in the other direction, if the receiver has a value to send.
+    pub cross: Option<ReplicaButton>,
 }
 
 /// A button that makes a move.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReplicaButton {
-    /// The text on the button, such as `→ Tokyo`.
+    /// The text on the button, such as `from Tokyo`.
     pub label: String,
     /// The move in a sentence, for screen readers.
     pub description: String,
-    /// The move to make. `None` if the button is disabled, because a replica has no value to send yet.
-    pub action: Option<LatticeMove>,
+    /// The move to make.
+    pub action: LatticeMove,
 }
 
 impl LatticeModel {
@@ -92,13 +114,23 @@ impl LatticeModel {
             values = Some(self.trace_move(last, before, after));
         }
 
+        let mut events = self.timeline(&clusters, &moves[..completed])?;
+        let mut replicas = Vec::new();
+        for replica in self.replicas() {
+            let is_wrong = violation.as_ref().is_some_and(|violation| violation.concerns(replica));
+            if let Some(latest) = events.iter_mut().rfind(|event| event.replica == replica) {
+                latest.is_wrong = is_wrong;
+            }
+            replicas.push(ReplicaView {
+                is_wrong,
+                ..self.replica_view(replica, now, moves)?
+            });
+        }
+
         let violation = violation.map(|violation| self.explain(&violation, now)).transpose()?;
-        let replicas = self
-            .replicas()
-            .map(|replica| self.replica_view(replica, now, moves))
-            .collect();
         Ok(LatticeView {
             svg,
+            events,
             caption,
             violation,
             is_won,
@@ -189,7 +221,12 @@ impl LatticeModel {
         }
     }
 
-    fn replica_view(&self, replica: usize, cluster: &LatticeCluster, run: &[LatticeMove]) -> ReplicaView {
+    fn replica_view(
+        &mut self,
+        replica: usize,
+        cluster: &LatticeCluster,
+        run: &[LatticeMove],
+    ) -> Result<ReplicaView, Error> {
         // A failing run from a test may use updates that the scene has no buttons for. Add buttons for them, so that
         // the reader can repeat the run.
         let mut offered = self.offered_moves.clone();
@@ -199,33 +236,48 @@ impl LatticeModel {
             }
         }
 
-        ReplicaView {
+        let mut updates = Vec::new();
+        let mut inbox = Vec::new();
+        for next in offered {
+            match next {
+                LatticeMove::Update { replica: at, update } if at == replica => {
+                    updates.push(self.button(self.update_name(update).into(), next, cluster));
+                }
+                LatticeMove::Gossip { from, to } if to == replica && cluster.has_value(from) => {
+                    inbox.push(self.waiting_gossip(from, to, cluster)?);
+                }
+                _ => {}
+            }
+        }
+        Ok(ReplicaView {
             name: self.replica_names[replica].server.clone(),
             update_counts: cluster.versions[replica].0[self.replicas()].into(),
-            buttons: offered
-                .into_iter()
-                .filter_map(|next| self.button(replica, next, cluster))
-                .collect(),
-        }
+            value: self.shown_value(cluster.states[replica])?,
+            is_wrong: false,
+            updates,
+            inbox,
+        })
     }
 
-    /// Returns the button for a move, or `None` if the move starts at a replica other than `owner`.
-    fn button(&self, owner: usize, next: LatticeMove, cluster: &LatticeCluster) -> Option<ReplicaButton> {
-        let (label, is_enabled) = match next {
-            LatticeMove::Update { replica, update } if replica == owner => (self.update_name(update).into(), true),
-            LatticeMove::Gossip { from, to } if from == owner => {
-                (format!("→ {}", self.replica_names[to].server), cluster.has_value(from))
-            }
-            LatticeMove::Exchange(one, other) if one == owner => (
-                format!("⇄ {}", self.replica_names[other].server),
-                cluster.has_value(one) && cluster.has_value(other),
-            ),
-            _ => return None,
-        };
-        Some(ReplicaButton {
-            label,
-            description: self.describe(next, cluster),
-            action: is_enabled.then_some(next),
+    fn waiting_gossip(&mut self, from: usize, to: usize, cluster: &LatticeCluster) -> Result<WaitingGossip, Error> {
+        let label = format!("from {}", self.replica_names[from].server);
+        let either_way = [LatticeMove::Exchange(from, to), LatticeMove::Exchange(to, from)];
+        let exchange = either_way
+            .into_iter()
+            .find(|exchange| cluster.has_value(to) && self.offered_moves.contains(exchange));
+        Ok(WaitingGossip {
+            value: self.shown_value(cluster.states[from])?,
+            has_news: !cluster.versions[to].includes(cluster.versions[from]),
+            deliver: self.button(label, LatticeMove::Gossip { from, to }, cluster),
+            cross: exchange.map(|exchange| self.button("⇄".into(), exchange, cluster)),
         })
+    }
+
+    fn button(&self, label: String, action: LatticeMove, cluster: &LatticeCluster) -> ReplicaButton {
+        ReplicaButton {
+            label,
+            description: self.describe(action, cluster),
+            action,
+        }
     }
 }

@@ -75,7 +75,7 @@ impl LivePuzzle {
     pub(super) fn next_frame(&mut self, request: &FrameRequest, tester: &Tester) -> LiveFrame {
         let (width, height) = request.size;
         for action in &request.actions {
-            if let Some(turn) = self.turn_for(action, width.into(), height.into()) {
+            if let Some(turn) = self.turn_for(action) {
                 self.take_turn(turn, tester);
             }
         }
@@ -87,29 +87,23 @@ impl LivePuzzle {
         }
     }
 
-    /// Converts the reader's action into a turn in the puzzle. `width` and `height` are the size of the diagram.
+    /// Converts the reader's action into a turn in the puzzle.
     ///
     /// Returns `None` if the action doesn't affect the run. Paging through a node's inbox is such an action, and is
     /// applied directly to the board.
-    fn turn_for(&mut self, action: &LiveAction, width: f64, height: f64) -> Option<Turn> {
+    fn turn_for(&mut self, action: &LiveAction) -> Option<Turn> {
         match action {
             LiveAction::Restart => Some(Turn::Reset),
             LiveAction::Board(attribute, index) => Turn::press(&mut self.board, attribute, *index),
             LiveAction::Move(input) => Some(Turn::Move(input.clone())),
             LiveAction::Undo => Some(Turn::Undo(1)),
             LiveAction::Step(offset) => Some(Turn::Step(*offset)),
-            LiveAction::Point(x, y) => {
-                let axis = self.board.draw(width, height).axis?;
-                let along_axis = if axis.runs_down { *y } else { *x };
-                let time = axis.nearest_time(along_axis.into());
-                Some(Turn::Show(self.board.steps_ended_by(time)))
-            }
             _ => None,
         }
     }
 
     fn take_turn(&mut self, turn: Turn, tester: &Tester) {
-        let keeps_moves = matches!(turn, Turn::Show(_) | Turn::Step(_));
+        let keeps_moves = matches!(turn, Turn::Step(_));
         self.attempt.take(turn);
         if keeps_moves {
             self.board = self.attempt.board();

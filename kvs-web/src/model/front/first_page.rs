@@ -7,6 +7,7 @@ use std::fs;
 use std::path::Path;
 
 use kvs_draw::stage::to_bare_svg;
+use kvs_lesson::scene_words::SceneWords;
 
 use super::{CHAPTERS, HEADLINE, LINKS, puzzle};
 use crate::model::guide::GuidedPlayer;
@@ -19,10 +20,12 @@ const PICTURE_HEIGHT: f64 = 348.0;
 fn first_page() -> String {
     let mut run = GuidedPlayer::from_start(&puzzle(test_library()), test_library().catalog());
     let _changes = run.begin([]).expect("it begins");
-    let caption = run
-        .playthrough()
-        .and_then(|playthrough| playthrough.text_above().caption)
-        .expect("a caption");
+    let SceneWords {
+        label,
+        headline,
+        reason,
+        ..
+    } = SceneWords::of_story(run.playthrough().expect("a scene"), &run.player);
     let picture = to_bare_svg(&run.player, &run.stage_options(), PICTURE_WIDTH, PICTURE_HEIGHT).replace("><", ">\n<");
     let links = LINKS
         .map(|link| format!("<a href=\"{}\">{}</a>", link.href.replace('&', "&amp;"), link.title))
@@ -38,9 +41,11 @@ fn first_page() -> String {
 <div class="page front-puzzle">
 <h2>{HEADLINE}</h2>
 <section class="scene"><div class="scene-box">
-<header><div class="scene-texts"><div><p>{caption}</p></div></div></header>
-<div class="stage" inert><div class="canvas">{picture}</div></div>
-<p class="scene-time" id="loading" role="status">Loading the cluster…</p>
+<header class="scene-words"><div><div>
+<p class="scene-label">{label}</p><p class="scene-headline">{headline}</p><p class="scene-reason">{reason}</p>
+</div></div></header>
+<div class="scene-panes" data-front="stage"><div class="stage" inert><div class="canvas">{picture}</div></div></div>
+<footer class="scene-bar"><p class="scene-time" id="loading" role="status">Loading the cluster…</p></footer>
 </div></section>
 </div>
 {CHAPTERS}</main>

@@ -6,7 +6,7 @@
 use kvs_process::store::Figure;
 use kvs_sim::Recording;
 use kvs_sim::schedule::storyboard::StoryboardStep;
-use kvs_sim::schedule::{CodeChoice, SceneHeader};
+use kvs_sim::schedule::{CodeChoice, FigurePlace, SceneHeader};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
 
@@ -108,7 +108,7 @@ impl PictureChoice {
     pub(super) fn of(header: &SceneHeader) -> Self {
         Self {
             figure: header.figure.map(|figure| figure.name().into()),
-            hides_stage: header.hides_stage,
+            hides_stage: header.hides_stage(),
             shows_path: header.shows_path,
             shows_code: header.code.is_some(),
             handler: match &header.code {
@@ -122,11 +122,19 @@ impl PictureChoice {
     pub(super) fn apply(&self, header: &mut SceneHeader, figures: &[Figure], handled_kinds: &[String]) {
         let figure = self.figure.as_deref().and_then(Figure::named);
         header.figure = figure.filter(|figure| figures.contains(figure));
-        header.hides_stage = self.hides_stage && header.figure.is_some();
+        header.figure_place = figure_place(self.hides_stage && header.figure.is_some());
         header.shows_path = self.shows_path;
         header.code = match &self.handler {
             Some(kind) => handled_kinds.contains(kind).then(|| CodeChoice::Handler(kind.clone())),
             None => self.shows_code.then_some(CodeChoice::CurrentStep),
         };
+    }
+}
+
+pub(super) fn figure_place(is_alone: bool) -> FigurePlace {
+    if is_alone {
+        FigurePlace::Alone
+    } else {
+        FigurePlace::Automatic
     }
 }

@@ -1,6 +1,7 @@
 //! The scene that an author makes of the current run: its [`Storyboard`], and what the author has chosen and written.
 
 mod captions;
+mod cards;
 mod edits;
 mod replay;
 mod stops;
@@ -16,6 +17,7 @@ use kvs_search::explore::missing_expectation;
 use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
 use kvs_sim::schedule::{CodeChoice, SceneHeader, Schedule};
 
+pub use self::cards::CardList;
 pub use self::edits::SceneEdits;
 use self::edits::{ActionId, PictureChoice, StepId};
 use super::code;
@@ -175,7 +177,7 @@ impl SceneDraft {
     pub fn choose_figure(&mut self, figure: Option<Figure>, alone: bool) {
         self.change_picture(|header| {
             header.figure = figure;
-            header.hides_stage = alone;
+            header.figure_place = edits::figure_place(alone);
             if alone {
                 header.code = None;
                 header.shows_path = false;
@@ -183,7 +185,7 @@ impl SceneDraft {
         });
     }
 
-    /// Chooses the code that is shown beside the stage.
+    /// Chooses the code that is shown with the stage.
     pub fn choose_code(&mut self, code: Option<CodeChoice>) {
         self.change_picture(|header| header.code = code);
     }
@@ -191,6 +193,12 @@ impl SceneDraft {
     /// Switches whether the scene follows each request, message by message.
     pub fn toggle_path(&mut self) {
         self.change_picture(|header| header.shows_path = !header.shows_path);
+    }
+
+    /// Sets one of the lists that decide about the servers' cards, and returns the words that it doesn't accept. The
+    /// text isn't among the [edits](Self::edits).
+    pub fn set_cards<'a>(&mut self, list: CardList, text: &'a str) -> Vec<&'a str> {
+        list.set(text, &mut self.header.cards, &self.storyboard.recording.config)
     }
 
     fn change_picture(&mut self, change: impl FnOnce(&mut SceneHeader)) {

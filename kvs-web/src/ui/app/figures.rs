@@ -1,4 +1,4 @@
-//! The [`App`]'s figure: a second picture of the run beside the stage, such as a timeline or the hash ring.
+//! The [`App`]'s figure: a second picture of the run, such as a timeline or the hash ring.
 //!
 //! Figures are interactive. Clicking or dragging along a time axis seeks, and clicking an arrow selects its message. A
 //! *spare* server, which holds no keys yet, can be dragged onto the ring to add its shard. [`FigurePointer`] turns
@@ -31,6 +31,10 @@ use crate::ui::pointer::position_in;
 
 /// A pressed pointer that moves farther than this is dragging, not clicking.
 const DRAG_THRESHOLD_PX: f64 = 4.0;
+
+/// A scene's figure of this width or more is enlarged, so that its smallest type has 13 pixels.
+const ZOOMED_WIDTH_MIN: f64 = 640.0;
+const ZOOM: f64 = 1.24;
 
 /// The SVG attribute with the time of a message, an operation or a fault, in microseconds.
 const TIME_ATTRIBUTE: &str = "data-go";
@@ -103,21 +107,27 @@ impl FigureCanvas {
         self.canvas.prepare(|width, height| {
             let mut pointer = self.pointer.borrow_mut();
             let stage_options = run.stage_options();
-            let spare_offset = pointer.spare.as_ref().map(|spare| spare.offset).unwrap_or_default();
             let scene = run.playthrough();
+            // The style sheet stretches the picture to the width of its element.
+            let zoom = if scene.is_some() && width >= ZOOMED_WIDTH_MIN {
+                ZOOM
+            } else {
+                1.0
+            };
+            let (right, down) = pointer.spare.as_ref().map(|spare| spare.offset).unwrap_or_default();
             let notes = scene
                 .map(|scene| scene.figure_notes(run.player.now()))
                 .unwrap_or_default();
             let options = FigureOptions {
                 expected_clients: scene.map_or(&[], Playthrough::requesting_clients),
-                has_stage: scene.is_none_or(|playthrough| !playthrough.scene().header.hides_stage),
+                has_stage: scene.is_none(),
                 setup_end: scene.map_or(Time::ZERO, Playthrough::setup_end),
                 notes: &notes,
                 stated_guarantees: scene.map_or(&[], |playthrough| &playthrough.scene().guarantees),
                 hidden: &run.display.hidden,
-                card_fields: &stage_options.card_fields,
-                spare_drag: (!stage_options.is_locked).then_some(spare_offset),
-                ..FigureOptions::new(width, height)
+                cards: &stage_options.cards,
+                spare_drag: (!stage_options.is_locked).then_some((right / zoom, down / zoom)),
+                ..FigureOptions::new(width / zoom, height / zoom)
             };
 
             let mut drawing = draw(run.shown_figure(), &run.player, &options);

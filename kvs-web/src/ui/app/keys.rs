@@ -18,7 +18,11 @@ use crate::ui::gesture::{InputDevice, is_inside};
 
 const TEXT_FIELDS: &str = "input:not([type=range]), textarea";
 /// The parts of a scene that can have the focus, and don't use the arrow keys themselves.
-const WITHOUT_ARROW_KEYS: &str = ".root, .scene, .scene-foot, .scene-verbs button";
+const WITHOUT_ARROW_KEYS: &str = ".root, .scene, .scene-said, .scene-bar button";
+/// The same for Space, which presses a button.
+const WITHOUT_SPACE: &str = ".root, .scene, .scene-said";
+/// The parts that use Page Up and Page Down.
+const WITH_PAGE_KEYS: &str = "input, textarea, select, kvs-editor";
 
 pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> Vec<EventListener> {
     let focused_by = Rc::new(Cell::new(InputDevice::Key));
@@ -39,6 +43,7 @@ pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> 
         }
         if let Some(button) = link.get_component().and_then(|app| step_button(event, &app)) {
             event.prevent_default();
+            event.stop_propagation();
             button.click();
         } else if let Some(action) = shortcut(event, focused_by.get())
             && link.get_component().is_some_and(|app| applies(action, &app))
@@ -51,20 +56,28 @@ pub(super) fn listen_for_shortcuts(ctx: &Context<App>, target: &EventTarget) -> 
     vec![on_pointer, on_key]
 }
 
-/// Returns the button of a scene that an arrow key stands for, unless the focused part has its own use for the key.
+/// Returns the button of a scene that a key stands for, unless the focused part has its own use for the key.
 fn step_button(event: &KeyboardEvent, app: &App) -> Option<HtmlElement> {
     let target = event.target_dyn_into::<Element>()?;
-    let has_modifier = event.alt_key() || event.ctrl_key() || event.meta_key() || event.shift_key();
-    if has_modifier || target.matches(WITHOUT_ARROW_KEYS) != Ok(true) {
+    if event.alt_key() || event.ctrl_key() || event.meta_key() || event.shift_key() {
         return None;
     }
 
-    let selector = match event.key().as_str() {
-        "ArrowRight" => "[data-testid=scene-next]",
-        "ArrowLeft" => "[data-testid=scene-previous]",
+    // At either end of the scene, a presenter's remote control goes on to the slides.
+    let is = |selector| target.matches(selector) == Ok(true);
+    let button = match event.key().as_str() {
+        "ArrowRight" if is(WITHOUT_ARROW_KEYS) => "[data-testid=scene-next]",
+        "ArrowLeft" if is(WITHOUT_ARROW_KEYS) => "[data-testid=scene-previous]",
+        " " if is(WITHOUT_SPACE) => "[data-testid=scene-next]:enabled",
+        "PageDown" if !is_inside(&target, WITH_PAGE_KEYS) => "[data-testid=scene-next]:enabled",
+        "PageUp" if !is_inside(&target, WITH_PAGE_KEYS) => "[data-testid=scene-previous]:enabled",
         _ => return None,
     };
-    app.find(selector)?.dyn_into().ok()
+
+    // A scene with code has several frames, of which only one is shown.
+    let frames = [".scene-failure", ".bench-run", ".scene"].into_iter();
+    let mut buttons = frames.filter_map(|frame| app.find(&format!("{frame} {button}"))?.dyn_into::<HtmlElement>().ok());
+    buttons.find(|button| button.offset_parent().is_some())
 }
 
 /// Returns the action of a key press, unless the browser or the focused control needs it.

@@ -27,6 +27,7 @@ mod panes;
 mod parts;
 mod scene;
 mod scene_controls;
+mod scene_people;
 mod seek_status;
 mod solved;
 mod stage;

@@ -1,5 +1,5 @@
-//! The tabs that switch between the panes of a scene, such as its stage and its code. Where there is room to show
-//! panes side by side, `styles/panes.css` hides their tabs.
+//! The switch between the panes of a scene, such as its stage and its timeline. Where there is room for the code beside
+//! the picture, `styles/panes.css` hides its button.
 
 use kvs_lesson::playthrough::{Pane, Playthrough};
 use yew::prelude::*;
@@ -20,11 +20,11 @@ pub(super) fn name(pane: Pane) -> &'static str {
 pub(super) fn tabs(ctx: &Context<App>, playthrough: &Playthrough, panes: &[Pane], front: Pane) -> Html {
     let tab = |&pane: &Pane| {
         let label = match pane {
-            Pane::Stage if playthrough.puzzle_diagram().is_some() => "The puzzle",
-            Pane::Stage => "The cluster",
-            Pane::Figure(figure) => figure.title(),
-            Pane::Code => "The code",
-            Pane::Failure => "The failure",
+            Pane::Stage if playthrough.puzzle_diagram().is_some() => "Puzzle",
+            Pane::Stage => "Stage",
+            Pane::Figure(figure) => figure.label(),
+            Pane::Code => "Code",
+            Pane::Failure => "Failure",
         };
         html! {
             <button aria-pressed={(pane == front).to_string()} data-pane={name(pane)}
@@ -33,7 +33,7 @@ pub(super) fn tabs(ctx: &Context<App>, playthrough: &Playthrough, panes: &[Pane]
     };
     html! {
         if panes.len() > 1 {
-            <div class="scene-tabs">{ for panes.iter().map(tab) }</div>
+            <div class="scene-tabs" role="group" aria-label="View">{ for panes.iter().map(tab) }</div>
         }
     }
 }

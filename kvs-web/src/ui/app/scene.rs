@@ -1,7 +1,7 @@
 //! The layout that the [`App`] uses for a scene: a run that an author has scripted, with captions, questions and tasks
 //! for the reader. The reader's progress through the scene is its [`Playthrough`].
 //!
-//! A scene consists of a *body* and an optional wrapper. The body is usually the stage between two texts. It can also
+//! A scene consists of a *body* and an optional wrapper. The body is a frame, usually around the stage. It can also
 //! be a puzzle, or a *game* in which the reader puts the operations of a history in order.
 //!
 //! Scenes about code have one of two wrappers: a workbench, where the reader edits the code, or an
@@ -9,6 +9,7 @@
 
 use kvs_lesson::playthrough::{Feedback, Pane, PassageState, Playthrough, RuleExperiment, RunDiagram, SceneAction};
 use kvs_lesson::puzzle::Turn;
+use kvs_lesson::scene_words::SceneWords;
 use kvs_lesson::words::source_location;
 use kvs_lesson::workshop::WorkshopFile;
 use yew::prelude::*;
@@ -16,14 +17,14 @@ use yew::prelude::*;
 use super::panel_cache::PanelGroup;
 use super::scene_controls::SceneControls;
 use super::solved::solver_name;
-use super::{App, AppLocation, Msg, Parts, code, figures, panes};
+use super::{App, AppLocation, Msg, Parts, code, figures, panes, scene_people};
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::problem_report::ProblemReport;
 use crate::model::shown_code::latest;
 use crate::model::transcript::{Filter, newest_first};
 use crate::ui::address::current_url;
-use crate::ui::panels::scene_texts::{ReservedSpace, TextPosition, text_above, text_below};
+use crate::ui::panels::scene_frame::{Controls, ReservedSpace, SceneFrame, Words};
 use crate::ui::panels::workbench::WorkbenchLoader;
 use crate::ui::panels::{experiment, listing, order, problem_report, puzzle};
 
@@ -114,13 +115,11 @@ impl<'a> SceneView<'a> {
             if header.lattice.is_some() {
                 // The workbench draws lattices itself, so the body stays empty.
             } else if let Some(game) = self.playthrough.game() {
-                { order::frame(game, self.playthrough.is_last_game(), &self.clients, &self.on_action) }
+                { order::frame(game, &self.clients, &self.on_action) }
             } else if let Some(diagram) = self.playthrough.puzzle_diagram() {
                 { self.puzzle(diagram) }
-            } else if header.listing.is_some() {
-                { self.compact_stage() }
             } else {
-                { self.full_stage() }
+                { self.story() }
             }
         }
     }
@@ -134,80 +133,57 @@ impl<'a> SceneView<'a> {
         }
         .settings();
         let on_turn = self.on_action.reform(SceneAction::Turn);
-        html! {
-            <div class="scene-box scene-board">
-                { puzzle::puzzle_frame(diagram, self.playthrough.success(), settings, &self.clients, &on_turn) }
-            </div>
-        }
+        let words = Words {
+            reserved: html! { <ReservedSpace scene={self.playthrough.scene().clone()} /> },
+            clients: &self.clients,
+            ..Words::default()
+        };
+        puzzle::puzzle_frame(diagram, self.playthrough.success(), words, settings, &on_turn)
     }
 
-    /// Renders the stage or the figure with only a caption and three buttons, for use beside a listing.
-    fn compact_stage(&self) -> Html {
-        let onclick = self.on_action.reform(|_| SceneAction::Again);
-        html! {
-            <div class="scene-box">
-                <header>
-                    <div class="scene-texts">
-                        <div>{ text_above(self.playthrough.text_above(), &self.clients) }</div>
-                    </div>
-                    <div class="scene-verbs">
-                        { self.controls().previous_button() }
-                        <button data-testid="scene-again" {onclick}>{ "Again" }</button>
-                        { self.controls().pause_button() }
-                    </div>
-                </header>
-                if self.playthrough.scene().header.hides_stage {
-                    <div class="scene-panes alone" data-front="figure">{ figures::frame(self.parts) }</div>
-                } else {
-                    { self.parts.stage.view(self.parts) }
-                }
-            </div>
-        }
-    }
-
-    /// Renders the stage with the other panes, the texts above and below them, and all controls.
-    fn full_stage(&self) -> Html {
-        let Self {
-            parts,
-            playthrough,
-            clients,
-            ..
-        } = self;
+    /// Renders a scene that plays on the clock, with one of its panes.
+    fn story(&self) -> Html {
+        let Self { parts, playthrough, .. } = self;
         let scene = playthrough.scene();
         let controls = self.controls();
-        let on_answer = self.on_action.reform(SceneAction::Answer);
-        let has_stage = self.panes.contains(&Pane::Stage);
-        html! {
-            <div class="scene-box">
-                <header>
-                    <div class="scene-texts">
-                        <div aria-live="polite" data-testid="scene-head">
-                            { text_above(playthrough.text_above(), clients) }
-                        </div>
-                        <ReservedSpace scene={scene.clone()} clients={clients.clone()} position={TextPosition::Above} />
-                    </div>
-                    { controls.playback_buttons() }
-                </header>
-                <div class={classes!("scene-panes", (!has_stage).then_some("alone"))}
-                    data-front={panes::name(self.front_pane)}>
-                    if has_stage { { parts.stage.view(parts) } }
-                    if self.run.display.figure.is_some() { { figures::frame(parts) } }
-                    { code::viewer(parts) }
-                    { self.tabs() }
-                    <p class="scene-time" role="status" data-testid="scene-time">{ self.waiting_hint() }</p>
-                </div>
-                <p class="sr-only" aria-live="polite" data-testid="scene-reply">{ self.latest_request() }</p>
-                if scene.header.shows_path { { controls.path_steps() } }
-                { controls.settings_and_buttons() }
-                <div class="scene-texts">
-                    <div class="scene-foot" aria-live="polite" tabindex="-1" data-testid="scene-foot">
-                        { text_below(playthrough.text_below(), clients, Some(&on_answer)) }
-                        if self.ctx.props().location == AppLocation::Front { { self.ways_onward() } }
-                    </div>
-                    <ReservedSpace scene={scene.clone()} clients={clients.clone()} position={TextPosition::Below} />
-                </div>
+        // Beside a listing, the panes are those of the whole scene, and the frame has only one picture.
+        let has_listing = scene.header.listing.is_some();
+        let has_stage = !scene.header.hides_stage();
+        let has_figure = self.run.display.figure.is_some() && !(has_listing && has_stage);
+        let front = match self.front_pane {
+            _ if !has_stage => "figure",
+            _ if has_listing => "stage",
+            pane => panes::name(pane),
+        };
+
+        let picture = html! { <>
+            if front == "figure" { { scene_people::row(self.ctx, self.run) } }
+            <div class="scene-panes" data-front={front} data-few={scene.has_few_servers().then_some("")}>
+                if has_stage { { parts.stage.view(parts) } }
+                if has_figure { { figures::frame(parts) } }
+                if !has_listing { { code::viewer(parts) } }
             </div>
-        }
+            <p class="sr-only" aria-live="polite" data-testid="scene-reply">{ self.latest_request() }</p>
+            if !has_listing { { controls.settings_and_buttons() } }
+        </> };
+        let words = Words {
+            current: SceneWords::of_story(playthrough, &self.run.player),
+            clients: &self.clients,
+            on_answer: self.on_action.reform(SceneAction::Answer),
+            aside: html! { <span class="scene-time" data-testid="scene-time">{ self.waiting_hint() }</span> },
+            offers: html! { if self.ctx.props().location == AppLocation::Front { { self.ways_onward() } } },
+            reserved: html! { <ReservedSpace scene={scene.clone()} /> },
+        };
+        let frame = SceneFrame {
+            class: classes!(scene.plays_in_rounds().then_some("scene-rounds")),
+            words,
+            picture,
+            controls: Controls {
+                views: html! { if !has_listing { { self.tabs() } } },
+                ..controls.standard()
+            },
+        };
+        frame.render()
     }
 
     /// Renders what a visitor of the front page can do after her attempt.
@@ -238,9 +214,7 @@ impl<'a> SceneView<'a> {
     }
 
     fn waiting_hint(&self) -> &'static str {
-        if self.playthrough.state() == PassageState::Asking {
-            "Time stands still until you answer."
-        } else if self.playthrough.waits_for_action(&self.run.player) {
+        if self.playthrough.waits_for_action(&self.run.player) {
             "Time stands still until you act."
         } else {
             ""

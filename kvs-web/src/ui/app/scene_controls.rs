@@ -11,6 +11,7 @@ use super::{App, Msg};
 use crate::model::guide::GuidedPlayer;
 use crate::ui::panels::emphasis::rich_text_with_clients;
 use crate::ui::panels::field_value;
+use crate::ui::panels::scene_frame::{Action, Controls, Progress};
 
 /// Renders the controls for the current state of a scene.
 pub(super) struct SceneControls<'a> {
@@ -20,94 +21,79 @@ pub(super) struct SceneControls<'a> {
     /// The names of the clients, which are emphasized in labels.
     pub(super) clients: &'a [String],
     pub(super) on_action: &'a Callback<SceneAction>,
-    /// Disables everything except for the playback buttons.
+    /// Disables the author's controls.
     pub(super) disabled: bool,
 }
 
 impl SceneControls<'_> {
-    /// Renders the step back, "Next", "Show me", "Again" and "Pause". A button that doesn't apply at the moment is
-    /// disabled instead of hidden, so that the other buttons don't move.
-    pub(super) fn playback_buttons(&self) -> Html {
-        let Self {
-            playthrough, on_action, ..
-        } = self;
-        let has_next = playthrough.has_next();
-        let is_passage_over =
-            matches!(playthrough.state(), PassageState::Waiting | PassageState::End) || playthrough.success().is_some();
-        let next_class = (has_next && is_passage_over).then_some("primary");
-
-        html! {
-            <div class="scene-verbs">
-                if let Some((step, count)) = playthrough.step_number() {
-                    <span class="scene-count" data-testid="scene-count">{ format!("{step} of {count}") }</span>
-                }
-                { self.previous_button() }
-                if playthrough.scene().has_stops() {
-                    <button class={next_class} data-testid="scene-next" disabled={!has_next}
-                        onclick={on_action.reform(|_| SceneAction::Next)}>{ "Next" }</button>
-                }
-                if playthrough.scene().has_task() {
-                    <button data-testid="scene-show" disabled={!playthrough.has_task()}
-                        onclick={on_action.reform(|_| SceneAction::ShowMe)}>{ "Show me" }</button>
-                }
-                <button data-testid="scene-again"
-                    onclick={on_action.reform(|_| SceneAction::Again)}>{ "Again" }</button>
-                { self.pause_button() }
-            </div>
+    /// Returns the standard controls. In a scene that plays in rounds, "Back" and "Next" go through those first.
+    pub(super) fn standard(&self) -> Controls {
+        let Self { playthrough, run, .. } = self;
+        let action = |is_possible: bool, action: SceneAction| -> Action {
+            is_possible.then(|| self.on_action.reform(move |_| action.clone()))
+        };
+        let is_won = playthrough.success().is_some();
+        let (step, steps) = playthrough.step_number();
+        let [previous_round, next_round] = self.steps_through_rounds();
+        Controls {
+            back: previous_round.or(action(playthrough.has_previous(), SceneAction::Previous)),
+            next: next_round.or(action(playthrough.has_next(), SceneAction::Next)),
+            leads_on: is_won || matches!(playthrough.state(), PassageState::Waiting | PassageState::End),
+            pause: self.pause_button(),
+            progress: Progress {
+                step,
+                steps,
+                is_won,
+                on_seek: None,
+            },
+            start_over: action(true, SceneAction::Again),
+            hint: action(playthrough.hint(&run.player).is_some(), SceneAction::Hint),
+            show_me: action(playthrough.has_task(), SceneAction::ShowMe),
+            views: Html::default(),
         }
     }
 
-    pub(super) fn previous_button(&self) -> Html {
-        let onclick = self.on_action.reform(|_| SceneAction::Previous);
-        html! {
-            <button class="scene-previous" data-testid="scene-previous" aria-label="One step back"
-                title="One step back" disabled={!self.playthrough.has_previous()} {onclick}>{ "◀" }</button>
-        }
-    }
-
-    pub(super) fn pause_button(&self) -> Html {
-        let label = if self.run.preferences.reduces_motion {
-            "Step"
+    fn pause_button(&self) -> Html {
+        let (label, symbol) = if self.run.preferences.reduces_motion {
+            ("Step", "step")
         } else if self.run.player.is_playing() {
-            "Pause"
+            ("Pause", "pause")
         } else {
-            "Play"
+            ("Play", "play")
         };
         let disabled = matches!(self.playthrough.state(), PassageState::Asking | PassageState::Waiting);
         let onclick = self
             .ctx
             .link()
             .callback(|_: MouseEvent| Msg::Command(Command::TogglePlay));
-        html! { <button class="scene-pause" data-testid="scene-pause" {disabled} {onclick}>{ label }</button> }
-    }
-
-    /// Renders the caption of the current round, between buttons for the previous and the next step.
-    pub(super) fn path_steps(&self) -> Html {
-        let followed = self.run.player.followed();
-        let sentence = match self.run.player.narration() {
-            Some(narration) => narration.to_string(),
-            None => "The steps of a request appear here.".into(),
-        };
-        let previous = followed.and_then(|followed| followed.round_index.checked_sub(1));
-        let next = followed
-            .filter(|followed| followed.round().is_some())
-            .map(|followed| followed.next_round(self.run.player.is_playing()));
         html! {
-            <div class="scene-path" data-testid="scene-path">
-                { self.step_button(previous, "◀", "Previous step") }
-                <p aria-live="polite">{ rich_text_with_clients(&sentence, self.clients) }</p>
-                { self.step_button(next, "▶", "Next step") }
-            </div>
+            <button class="scene-pause" data-symbol={symbol} data-testid="scene-pause" title={label} {disabled}
+                {onclick}><span class="sr-only">{ label }</span></button>
         }
     }
 
-    fn step_button(&self, step: Option<usize>, symbol: &'static str, label: &'static str) -> Html {
-        let disabled = step.is_none() || self.disabled;
-        let onclick = self
-            .ctx
-            .link()
-            .batch_callback(move |_: MouseEvent| Some(Msg::Command(Command::ShowRound(step?))));
-        html! { <button aria-label={label} title={label} {disabled} {onclick}>{ symbol }</button> }
+    /// Returns the actions that show the previous and the next round.
+    fn steps_through_rounds(&self) -> [Action; 2] {
+        let player = &self.run.player;
+        let followed = match player.followed() {
+            Some(followed) if !self.disabled => followed,
+            _ => return [None, None],
+        };
+        // Unless the rounds are the subject, "Back" takes back the action, and a completed task leads on.
+        let is_subject = self.playthrough.scene().header.shows_path;
+        let previous = if is_subject {
+            followed.round_index.checked_sub(1)
+        } else {
+            None
+        };
+        let has_next = followed.round().is_some() && (is_subject || self.playthrough.success().is_none());
+        let next = has_next.then(|| followed.next_round(player.is_playing()));
+        let show = |round| {
+            self.ctx
+                .link()
+                .callback(move |_| Msg::Command(Command::ShowRound(round)))
+        };
+        [previous.map(show), next.map(show)]
     }
 
     /// Renders the author's controls in one row.
@@ -174,7 +160,7 @@ impl ControlState {
             .options()
             .find(|(option, _)| option.name == control.option);
         match option.map(|(option, _)| option.kind) {
-            Some(OptionKind::Switch) => self.switch(control),
+            Some(OptionKind::Switch) if control.labels.is_empty() => self.switch(control),
             Some(OptionKind::Choice(labels)) => self.choice(control, labels),
             _ => self.choice(control, &[]),
         }
@@ -223,13 +209,11 @@ impl ControlState {
         }
     }
 
-    /// Renders a button for each value. `labels` maps values to their labels; any other value is its own label.
+    /// Renders a button for each value. The author's label for it comes first, and then the store's, from `labels`.
     fn choice(&self, control: &OptionControl, labels: &[(&str, &str)]) -> Html {
         let buttons = control.values.iter().enumerate().map(|(position, value)| {
-            let label = labels
-                .iter()
-                .find(|(name, _)| name == value)
-                .map_or(value.as_str(), |(_, label)| label);
+            let stores_label = labels.iter().find(|(name, _)| name == value).map(|(_, label)| *label);
+            let label = control.label_of(value).or(stores_label).unwrap_or(value);
             let is_chosen = self.position == Some(position);
             let onclick = self.on_pick.reform(move |_: MouseEvent| position);
             html! {

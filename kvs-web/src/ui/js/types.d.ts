@@ -15,7 +15,7 @@ export interface Start {
   run?: string;
   /** A second store that gets the same requests and faults: "raft replicas=5", or only options, for the same store. */
   versus?: string;
-  /** The figure that is shown below the stage of a scene, or else in place of the stage, such as "logs" or "time". */
+  /** The figure that is a second picture of a scene, or else takes the place of the stage, such as "logs" or "time". */
   figure?: string;
   /** Whether the code that has just run is shown below the picture. */
   code?: boolean;

@@ -12,7 +12,6 @@ use kvs_lesson::work::{JobReport, SCENE_SEARCH_RUNS, SearchJob};
 use kvs_sim::words::counted;
 use yew::prelude::*;
 
-use super::emphasis::rich_text_with_clients;
 use super::puzzle;
 use crate::ui::worker::WorkerPool;
 
@@ -29,8 +28,9 @@ pub fn search_panel(experiment: &RuleExperiment, clients: &[String], on_action: 
             </div>
         </div>
         if let Some((found, diagram)) = experiment.failure() {
-            <div class="scene-box scene-board scene-failure" data-testid="failure">
-                { puzzle::failure_frame(diagram, verdict(&found.headline, clients), clients, &on_turn) }
+            <div class="scene-failure" data-testid="failure">
+                { puzzle::failure_frame(diagram, &verdict(&found.headline), clients, &on_turn) }
+                for line in found.headline.lines().skip(1).take(1) { <p class="hint">{ line }</p> }
                 if let Some(varied) = &found.varied_options { <p class="hint">{ varied }</p> }
             </div>
         }
@@ -56,15 +56,9 @@ fn status_text(experiment: &RuleExperiment) -> Html {
     html! { <p>{ result }</p> }
 }
 
-/// Renders what went wrong. If the store has stalled, further lines of `headline` say what the servers are doing.
-fn verdict(headline: &str, clients: &[String]) -> Html {
-    let (first, rest) = headline.split_once('\n').unwrap_or((headline, ""));
-    html! {
-        <p>
-            <b class="trouble">{ "✕ " }</b>{ rich_text_with_clients(&sentence(first), clients) }
-            if !rest.is_empty() { <small>{ rich_text_with_clients(rest, clients) }</small> }
-        </p>
-    }
+/// Returns what went wrong. If the store has stalled, further lines of `headline` say what the servers are doing.
+fn verdict(headline: &str) -> String {
+    sentence(headline.lines().next().unwrap_or_default())
 }
 
 /// Renders the search's progress as a grid in which each cell stands for `RUNS_IN_CELL` runs. A cell is filled once all

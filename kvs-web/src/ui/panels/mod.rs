@@ -44,7 +44,7 @@ pub mod problem_report;
 pub mod puzzle;
 mod rabia_summary;
 pub mod run_controls;
-pub mod scene_texts;
+pub mod scene_frame;
 pub mod search;
 pub mod shards;
 pub mod share;

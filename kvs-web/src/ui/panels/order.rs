@@ -6,48 +6,45 @@
 
 use kvs_draw::figure::order::{draw_with_sliders, fraction_at};
 use kvs_lesson::playthrough::SceneAction;
+use kvs_lesson::scene_words::{Mood, SceneWords};
 use kvs_player::order::{ClientOrder, OrderGame, OrderMove, OrderStatus};
 use wasm_bindgen::JsCast;
 use web_sys::Element;
 use yew::prelude::*;
 
-use super::emphasis::rich_text_with_clients;
+use super::scene_frame::{Controls, SceneFrame, Words};
 use crate::ui::canvas::DomCanvas;
 use crate::ui::pointer::position_in;
 
-/// Renders an ordering game with its task and buttons.
-///
-/// A scene can have several games in a row. `is_last` marks the final one, whose "Next" button reads "Look inside",
-/// because it leads to the view of the servers.
-pub fn frame(game: &OrderGame, is_last: bool, clients: &[String], on_action: &Callback<SceneAction>) -> Html {
+/// Renders an ordering game. A scene can have several in a row, and "Next" leads from the last to the servers.
+pub fn frame(game: &OrderGame, clients: &[String], on_action: &Callback<SceneAction>) -> Html {
     let is_over = game.is_over();
     let on_move = on_action.reform(SceneAction::Order);
     let claim_no_order = on_move.reform(|_| OrderMove::ClaimNoOrder);
-    let show_solution = on_move.reform(|_| OrderMove::ShowSolution);
-    let next = on_action.reform(|_| SceneAction::Next);
-    let next_label = if is_last { "Look inside" } else { "Next" };
-
-    html! {
-        <div class="scene-box scene-order">
-            <header>
-                <div class="scene-texts">
-                    <p aria-live="polite">{ rich_text_with_clients(&game.task().text, clients) }</p>
-                </div>
-                <div class="scene-verbs">
-                    <button data-testid="order-deny" disabled={is_over} onclick={claim_no_order}>
-                        { "No order exists" }
-                    </button>
-                    <button data-testid="scene-show" onclick={show_solution}>{ "Show me" }</button>
-                    <button class={is_over.then_some("primary")} data-testid="scene-next" disabled={!is_over}
-                        onclick={next}>{ next_label }</button>
-                </div>
-            </header>
-            <div class="scene-choice">{ for client_buttons(game, &on_move) }</div>
-            <OrderBoard game={game.clone()} {on_move} />
-            <div class="state" role="status" data-testid="order-state">{ feedback(game) }</div>
-            <div role="status" data-testid="order-verdict">{ verdict(game, clients) }</div>
+    let picture = html! { <>
+        <div class="scene-choice">{ for client_buttons(game, &on_move) }</div>
+        <OrderBoard game={game.clone()} on_move={on_move.clone()} />
+        <div class="state">
+            <div role="status" data-testid="order-state">{ feedback(game) }</div>
+            <button data-testid="order-deny" disabled={is_over} onclick={claim_no_order}>{ "No order exists" }</button>
         </div>
-    }
+    </> };
+    let frame = SceneFrame {
+        class: classes!("scene-order"),
+        words: Words {
+            current: words(game),
+            clients,
+            ..Words::default()
+        },
+        picture,
+        controls: Controls {
+            next: is_over.then(|| on_action.reform(|_| SceneAction::Next)),
+            leads_on: true,
+            show_me: Some(on_move.reform(|_| OrderMove::ShowSolution)),
+            ..Controls::default()
+        },
+    };
+    frame.render()
 }
 
 /// Renders one button per client, which shows the operations in the order that this client sees. Returns no buttons if
@@ -77,22 +74,22 @@ fn feedback(game: &OrderGame) -> Html {
     html! { <p {class}>{ text }</p> }
 }
 
-/// Says whether the reader has solved the game.
-fn verdict(game: &OrderGame, clients: &[String]) -> Html {
-    let verdict = match (game.status(), game.has_order()) {
-        (OrderStatus::Open, _) => "",
-        (OrderStatus::Refuted, _) => "✕ The checker found an order. Keep looking.",
-        (OrderStatus::Solved, true) => "✓ You did it. ",
-        (OrderStatus::Solved, false) => "✓ The checker agrees: no order exists. ",
-        (OrderStatus::SolutionShown, true) => "✓ ",
-        (OrderStatus::SolutionShown, false) => "✓ No order exists. ",
+/// Returns the task, or says how the reader has done.
+fn words(game: &OrderGame) -> SceneWords {
+    let task = game.task();
+    let mut words = match game.status() {
+        OrderStatus::Open => return SceneWords::of_task(&task.text),
+        OrderStatus::Refuted => {
+            let reason = "The checker found an order. Keep looking.";
+            return SceneWords::of_task(&task.text).with_feedback(Mood::Missed, "Not yet.", reason);
+        }
+        OrderStatus::Solved => SceneWords::of_success(&task.text, &task.done, true),
+        OrderStatus::SolutionShown => SceneWords::of_success(&task.text, &task.done, false),
     };
-    let (class, conclusion) = if game.is_over() {
-        ("scene-done", game.task().done.as_str())
-    } else {
-        ("trouble", "")
-    };
-    html! { <p {class}><b>{ verdict }</b>{ rich_text_with_clients(conclusion, clients) }</p> }
+    if !game.has_order() {
+        words.label += " No order exists.";
+    }
+    words
 }
 
 #[derive(PartialEq, Properties)]

@@ -164,20 +164,6 @@ impl Axis {
         Self::from_knots(knots)
     }
 
-    /// Creates an axis that starts at time zero and spaces `instants` evenly, however much time passes between them.
-    pub(in crate::figure) fn evenly_spaced(instants: &[Time], extent: Extent) -> Self {
-        let pitch = extent.length() / instants.len().max(1) as f64;
-        let knots = std::iter::once(&Time::ZERO)
-            .chain(instants)
-            .enumerate()
-            .map(|(index, time)| Knot {
-                stamp: Stamp::start_of(*time),
-                position: extent.start + pitch * index as f64,
-            })
-            .collect();
-        Self::from_knots(knots)
-    }
-
     fn from_knots(knots: Vec<Knot>) -> Self {
         Self {
             knots,
@@ -238,15 +224,6 @@ impl Axis {
         )]
         let elapsed_us = (fraction * gap_us as f64).round() as u64;
         Time::from_us(before.stamp.time.as_us() + elapsed_us)
-    }
-
-    /// Returns the time of the knot that is nearest to a position.
-    pub fn nearest_time(&self, position: f64) -> Time {
-        let distance = |knot: &Knot| (knot.position - position).abs();
-        self.knots
-            .iter()
-            .min_by(|a, b| distance(a).total_cmp(&distance(b)))
-            .map_or(Time::ZERO, |knot| knot.stamp.time)
     }
 }
 

@@ -52,7 +52,11 @@ pub(super) fn bands_of(run: RunView<'_>, states: &[&RecordedState]) -> Vec<Band>
     for &state in states.iter().filter(|state| state.step <= run.player.progress()) {
         let band = if shows_values {
             newest_first.retain(|value| value.is_among(&state.values));
-            for value in &state.values {
+            for value in state
+                .values
+                .iter()
+                .filter(|value| run.options.cards.shows_key(&value.key))
+            {
                 if !newest_first
                     .iter()
                     .any(|known| known.is_among(std::slice::from_ref(value)))
@@ -89,7 +93,7 @@ pub(super) fn bands_of(run: RunView<'_>, states: &[&RecordedState]) -> Vec<Band>
 /// Returns the first of a server's fields that the author has chosen, or without a choice the first of all.
 fn leading_field<'a>(run: RunView<'_>, state: &'a RecordedState) -> Option<&'a Field> {
     let named = |name: &String| state.fields.iter().find(|field| field.is_named(name));
-    match run.options.card_fields {
+    match &run.options.cards.fields[..] {
         [] => state.fields.first(),
         chosen => chosen.iter().find_map(named),
     }

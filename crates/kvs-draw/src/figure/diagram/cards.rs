@@ -1,4 +1,4 @@
-//! The servers' cards, which are those of the stage. They stand at the ends of the servers' lines.
+//! The servers' cards, which are those of the stage. They stand at the heads of the servers' lines.
 
 use kvs_process::process::NodeId;
 
@@ -8,7 +8,7 @@ use crate::figure::canvas::Canvas;
 use crate::geometry::{Area, Point};
 use crate::stage::{ServerCard, StageOptions};
 
-/// The width of a card at the end of a horizontal line, in pixels.
+/// The width of a card at the head of a horizontal line, in pixels.
 pub(super) const WIDTH: f64 = 196.0;
 
 /// The cards of some servers, before they have places.
@@ -31,7 +31,8 @@ impl Cards {
         };
         let options = StageOptions {
             hidden: run.options.hidden.to_vec(),
-            card_fields: run.options.card_fields.to_vec(),
+            cards: run.options.cards.clone(),
+            is_scene: run.shows_moves() && !run.options.mode.is_debugger(),
             ..StageOptions::default()
         };
         let circle = run.options.circle;

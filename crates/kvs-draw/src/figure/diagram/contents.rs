@@ -27,7 +27,7 @@ pub(super) struct Contents<'a> {
 impl<'a> Contents<'a> {
     /// Gives a line to each of the `chosen` nodes. The first client comes before the servers, and the others after.
     pub(super) fn new(run: RunView<'_>, events: Events<'a>, chosen: &[NodeId], states: &'a [RecordedState]) -> Self {
-        let servers: Vec<NodeId> = run.config.server_ids().filter(|node| chosen.contains(node)).collect();
+        let servers = run.arranged(run.config.server_ids().filter(|node| chosen.contains(node)));
         let mut clients = run.config.client_ids().filter(|node| chosen.contains(node));
         let first_client = clients.next();
         let nodes = first_client.into_iter().chain(servers.clone()).chain(clients).collect();

@@ -18,6 +18,7 @@ use kvs_sim::{Fate, Input, Operation, TraceEntry, TraceEvent};
 
 use crate::colors::Hue;
 use crate::figure::RunView;
+use crate::hidden::hides_message;
 
 /// How many of the latest messages are checked one by one if a binary search by ID fails. The binary search can miss a
 /// message because a few IDs are out of order.
@@ -128,7 +129,12 @@ pub(super) struct TracedFlight<'a> {
 
 impl TracedFlight<'_> {
     pub(super) fn is_hidden(&self, run: RunView<'_>) -> bool {
-        let has_hidden_kind = run.options.hidden.iter().any(|kind| *kind == self.message.kind());
+        // The reader of a puzzle may have to deliver a no-op, so there only whole kinds are hidden.
+        let has_hidden_kind = if run.shows_moves() {
+            run.options.hidden.iter().any(|kind| *kind == self.message.kind())
+        } else {
+            hides_message(run.options.hidden, self.message)
+        };
         let is_local = self.from == self.to && !run.shows_moves();
         is_local || !self.message.is_between_nodes() || run.hides(self.from) || run.hides(self.to) || has_hidden_kind
     }

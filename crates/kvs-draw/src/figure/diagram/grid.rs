@@ -4,8 +4,8 @@ use kvs_player::Stamp;
 use kvs_process::process::NodeId;
 
 use super::Axis;
-use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
-use crate::figure::look::{RULE, STROKE, STRONG};
+use crate::figure::canvas::{Canvas, END, MARGIN, MIDDLE, text_width};
+use crate::figure::look::{LANE, STRONG};
 use crate::figure::{FigureGeometry, RunView};
 use crate::geometry::{Area, Extent, Point, point};
 
@@ -15,6 +15,8 @@ pub(super) const HALF_STRIP: f64 = 9.0;
 pub(super) const LABEL_OFFSET: f64 = HALF_STRIP + 8.0;
 /// The room at the top of a diagram of moves. If time runs down, it holds the nodes' names.
 pub(super) const HEADER_HEIGHT: f64 = 20.0;
+/// The room for the round end of a line.
+const LANE_CAP: f64 = 8.0;
 const NAME_WIDTH_MIN: f64 = 16.0;
 
 /// A diagram that has been laid out.
@@ -30,7 +32,7 @@ pub(super) struct Grid {
     pub(super) first_line: f64,
     /// The distance between neighboring lines.
     pub(super) pitch: f64,
-    /// The bottom right corner of the part that labels may use. The cards are beyond it.
+    /// The bottom right corner of the part that labels may use. The inboxes are beyond it.
     pub(super) label_limit: Point,
     pub(super) height: f64,
 }
@@ -81,19 +83,30 @@ impl Grid {
         stamp <= self.now && self.along(stamp) > self.along(self.axis.start())
     }
 
-    /// Draws each node's line and name.
-    pub(super) fn draw_lines(&self, run: RunView<'_>, canvas: &mut Canvas) {
+    /// Draws each node's line, which goes on to the edge of the figure. Unless a card heads it, its name does.
+    pub(super) fn draw_lines(&self, run: RunView<'_>, canvas: &mut Canvas, has_cards: bool) {
+        let edge = if self.runs_down() { self.height } else { canvas.width };
         for &node in &self.axis.nodes {
             let across = self.across(node).unwrap_or_default();
-            let line = [self.lines.start, self.lines.end].map(|along| self.point_at(along, across));
-            canvas.line(STROKE + RULE, &line);
+            let line = [self.lines.start + LANE_CAP, edge - LANE_CAP].map(|along| self.point_at(along, across));
+            canvas.line(LANE, &line);
+            if self.runs_down() {
+                canvas.avoid(&line);
+            }
+            if has_cards && run.config.is_server(node) {
+                continue;
+            }
 
             let look = STRONG + run.hue_of(node);
             if self.runs_down() {
-                canvas.text(look, point(across, (LINE + MARGIN) / 2.0), MIDDLE, run.name(node));
-                canvas.avoid(&line);
+                canvas.text(
+                    look,
+                    point(across, self.lines.start - HEADER_HEIGHT / 2.0),
+                    MIDDLE,
+                    run.name(node),
+                );
             } else {
-                canvas.text(look, point(MARGIN, across), START, run.name(node));
+                canvas.text(look, point(self.lines.start - MARGIN, across), END, run.name(node));
             }
         }
     }

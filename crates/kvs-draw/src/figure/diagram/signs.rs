@@ -6,7 +6,7 @@
 
 use std::cmp::Reverse;
 
-use kvs_player::{RecordedState, Stamp};
+use kvs_player::{RecordedState, Stamp, StoredValue};
 use kvs_process::model::KVSOperation;
 use kvs_process::process::NodeId;
 use kvs_process::replication::LogCommand;
@@ -209,7 +209,13 @@ fn log_signs(run: RunView<'_>, before: &StatusSnapshot, after: &StatusSnapshot) 
 
 fn value_signs(run: RunView<'_>, before: &RecordedState, after: &RecordedState) -> Vec<SignKind> {
     let mut kinds = Vec::new();
-    if let Some(new) = after.values.iter().find(|stored| !stored.is_among(&before.values)) {
+    let is_shown = |stored: &&StoredValue| run.options.cards.shows_key(&stored.key);
+    if let Some(new) = after
+        .values
+        .iter()
+        .filter(is_shown)
+        .find(|stored| !stored.is_among(&before.values))
+    {
         let hue = run.hue_of_value(&new.key, &new.written);
         kinds.push(SignKind::Final(SignLabel {
             text: value_words(run, new),
@@ -222,7 +228,12 @@ fn value_signs(run: RunView<'_>, before: &RecordedState, after: &RecordedState) 
         .options
         .circle
         .is_some_and(|circle| circle.blames(after.time, after.node));
-    for gone in before.values.iter().filter(|stored| !stored.is_among(&after.values)) {
+    for gone in before
+        .values
+        .iter()
+        .filter(is_shown)
+        .filter(|stored| !stored.is_among(&after.values))
+    {
         let is_overwritten = after.values.iter().any(|stored| stored.key == gone.key);
         if is_culprit || !is_overwritten {
             kinds.push(SignKind::Dropped(value_words(run, gone)));

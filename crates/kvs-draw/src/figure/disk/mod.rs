@@ -19,11 +19,11 @@ use kvs_sim::world::World;
 use self::last_read::LastRead;
 use self::panel::{CORNER_RADIUS, Panel};
 use super::canvas::{Canvas, END, MARGIN, START, spot};
-use super::{DisplayMode, FigureGeometry, RunView, culprit};
+use super::look::{BAD, OUTLINE, RULE, STROKE, STRONG, TRAY};
+use super::{DisplayMode, RunView, culprit};
 use crate::colors::{BAD_HUE, Hue};
 use crate::disk_view::is_used;
-use crate::figure::look::{BAD, OUTLINE, RULE, STROKE, STRONG, TRAY};
-use crate::geometry::{Area, Extent, point};
+use crate::geometry::{Extent, point};
 
 /// The figure stops showing a crash once this many trace entries have followed it.
 const CRASH_AGE_MAX: usize = 400;
@@ -37,8 +37,8 @@ const REQUEST_HEIGHT: f64 = 22.0;
 /// place while files come and go.
 const PUZZLE_HEIGHT_MIN: f64 = 418.0;
 
-/// Draws the figure. Returns its height and, in a puzzle, the axis of its slider.
-pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> FigureGeometry {
+/// Draws the figure, and returns its height.
+pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> f64 {
     let crash = recent_crash(run);
     let node = match &crash {
         Some(crash) => crash.node,
@@ -82,21 +82,12 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas) -> FigureGeometry {
     read.draw_path(canvas, &memory, &disk);
 
     let Some(moves) = puzzle else {
-        return FigureGeometry {
-            height: disk.area.bottom + MARGIN,
-            axis: None,
-        };
+        return disk.area.bottom + MARGIN;
     };
-    let below = Area {
-        top: disk.area.bottom,
-        bottom: disk.area.bottom + controls::HEIGHT,
-        ..disk.area
-    };
-    let axis = controls::draw(run, canvas, node, moves, below);
-    FigureGeometry {
-        height: below.bottom,
-        axis: Some(axis),
+    if let Some(controls) = &moves.controls {
+        controls::draw(run, canvas, node, controls, disk.area);
     }
+    disk.area.bottom + controls::HEIGHT
 }
 
 struct RecentCrash {

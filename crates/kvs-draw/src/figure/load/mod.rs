@@ -171,9 +171,8 @@ impl<'a> LoadFigure<'a> {
 }
 
 fn servers_with_rows(run: RunView<'_>, latest: &LoadSample) -> Vec<NodeId> {
-    run.config
-        .server_ids()
-        .take(latest.servers.len())
+    run.arranged(run.config.server_ids().take(latest.servers.len()))
+        .into_iter()
         .filter(|node| !run.hides(*node))
         .take(ROWS_MAX)
         .collect()

@@ -102,13 +102,13 @@ fn entry_lines(run: RunView<'_>, entry: &LogEntry, replaced: Option<&LogEntry>, 
         text,
     };
     let command = abbreviate(entry, size.x - BOX_PADDING);
+    if is_hidden_no_op(run, entry) {
+        return vec![headline(entry.term.map_or("–".into(), |term| term.to_string()))];
+    }
     let Some(term) = entry.term else {
         return vec![headline(command)];
     };
 
-    if is_hidden_no_op(run, entry) {
-        return vec![headline(term.to_string())];
-    }
     if let Some(old) = replaced
         && size.y <= THREE_LINES_HEIGHT
     {

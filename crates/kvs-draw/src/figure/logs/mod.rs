@@ -131,7 +131,8 @@ impl LogGrid {
 
 impl<'a> LogsFigure<'a> {
     fn new(run: RunView<'a>, canvas: &Canvas, logs: &'a [ServerLog<'a>]) -> Self {
-        let rows: Vec<&ServerLog<'_>> = logs.iter().filter(|log| !run.hides(log.node)).collect();
+        let mut rows: Vec<&ServerLog<'_>> = logs.iter().filter(|log| !run.hides(log.node)).collect();
+        rows.sort_by_key(|log| run.rank(log.node));
         let nodes = rows.iter().map(|log| log.node).collect();
         let left = if canvas.is_narrow() {
             NARROW_HEADING_WIDTH

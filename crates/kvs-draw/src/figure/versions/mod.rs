@@ -68,8 +68,8 @@ impl<'a> VersionsFigure<'a> {
     fn new(run: RunView<'a>, canvas: &Canvas, key: &'a str, mut cards: Vec<VersionCard<'a>>) -> Self {
         let shard = cards.last().and_then(|card| run.config.home_shard(card.node));
         let replicas: Vec<NodeId> = run
-            .config
-            .server_ids()
+            .arranged(run.config.server_ids())
+            .into_iter()
             .filter(|&node| run.config.home_shard(node) == shard && run.config.takes_requests(node) && !run.hides(node))
             .take(LANES_MAX)
             .collect();

@@ -87,7 +87,7 @@ impl GroupVotes {
             .find(|group| group.contains(&last_leader))
             .unwrap_or_default();
         rounds.retain(|round| group.contains(&round.leader.0));
-        let voters: Vec<NodeId> = group.map(NodeId).filter(|node| is_voter(run, *node)).collect();
+        let voters = run.arranged(group.map(NodeId).filter(|node| is_voter(run, *node)));
 
         // A no-op that was chosen is not worth a column.
         rounds.retain(|round| !round.is_no_op() || round.count_yes(&voters) < majority(&voters));

@@ -20,7 +20,7 @@ pub(super) use self::grid::is_chain;
 use self::grid::{Blocks, Grid};
 use self::ring::Pathfinder;
 pub(super) use self::route::Route;
-pub(super) use self::scale::{CROWN_EMS, CardShape, Scale};
+pub(super) use self::scale::{CROWN_EMS, CardShape, KEYS_MAX, Scale};
 use self::scale::{Detail, Needs, SCALES};
 pub(super) use self::seats::Seat;
 use self::seats::Seating;
@@ -251,9 +251,18 @@ impl Layout {
 
 impl Placer<'_> {
     fn best(&self) -> Placement {
-        let ClusterView { config, servers, .. } = self.view;
+        let config = self.view.config;
+        let mut servers = self.view.servers.clone();
+        // The servers of a replicated shard stay in one column, and are arranged within it.
+        if config.shard_size().is_none_or(|size| size == 1) {
+            self.view.arrange(&mut servers);
+        }
+        let servers = &servers;
         if (1..=CARDS_MAX).contains(&servers.len()) {
-            let grids = Blocks::candidates(config, servers);
+            let mut grids = Blocks::candidates(config, servers);
+            for column in grids.iter_mut().flat_map(|grid| &mut grid.columns) {
+                self.view.arrange(column);
+            }
             let is_ring = grids.is_empty() && servers.len() <= ring::SERVERS_MAX;
             let fitting = |scale: &Scale| {
                 if is_ring {
@@ -421,7 +430,8 @@ fn legend_row(whole: Area) -> Area {
     row
 }
 
-/// Returns the servers in their order on a ring. If a scene sends a person to one server, that stands next to her.
+/// Returns the servers in their order on a ring. Unless the author has arranged them, the only server that a
+/// person uses stands next to her.
 fn ring_order(view: &ClusterView<'_>) -> Vec<NodeId> {
     let mut order = view.servers.clone();
     for (place, &person) in view.people.iter().enumerate().take(2) {
@@ -436,6 +446,7 @@ fn ring_order(view: &ClusterView<'_>) -> Vec<NodeId> {
             order[place..=index].rotate_right(1);
         }
     }
+    view.arrange(&mut order);
     order
 }
 

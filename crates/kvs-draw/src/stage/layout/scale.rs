@@ -24,6 +24,8 @@ pub(crate) const CROWN_EMS: f64 = 1.3;
 const SMALL_FACTOR: f64 = 0.85;
 /// With this font or a smaller one, the stage is tight, and its lanes matter more than one more value.
 const SMALL_CARD_FONT_SIZE: f64 = 12.0;
+/// No card has room for more keys than this, so the others aren't even read.
+pub(crate) const KEYS_MAX: usize = 6;
 /// How many of a store's own fields a card shows, unless the author chooses.
 const FIELDS_MAX: usize = 2;
 
@@ -133,6 +135,8 @@ pub(super) struct Needs {
     has_values: bool,
     /// Whether a scene uses only one key.
     has_one_key: bool,
+    /// The number of keys that the author has chosen.
+    chosen_keys: usize,
     /// Whether other roles keep the log, which then matters more than the values.
     has_peers_with_log: bool,
     has_tally: bool,
@@ -154,6 +158,7 @@ impl Needs {
         let named = Self {
             name_ems: names.fold(0.0, f64::max),
             has_one_key: view.options.key.is_some(),
+            chosen_keys: view.options.cards.keys.len().min(KEYS_MAX),
             ..Self::default()
         };
 
@@ -192,7 +197,7 @@ impl Needs {
         // A server's role stands in the place of its tally while it has none.
         let has_role = status.role.is_some_and(|role| role != ServerRole::Replica);
 
-        let chosen = &view.options.card_fields;
+        let chosen = &view.options.cards.fields;
         let shows = |row: &str| chosen.is_empty() || chosen.iter().any(|field| field == row);
         let fields = if !chosen.is_empty() {
             let has_own_row = |field: &&String| ["term", "log", "values", "tally"].contains(&field.as_str());
@@ -272,6 +277,9 @@ impl Scale {
         card.field_lines = needs.fields;
         if needs.has_values {
             card.value_lines = self.value_lines(needs) + needs.extra_value_lines;
+            if self.detail >= Detail::Full {
+                card.value_lines = card.value_lines.max(needs.chosen_keys);
+            }
         }
         card
     }

@@ -5,6 +5,7 @@ use kvs_process::store::invariant::LossReason;
 use kvs_sim::world::MessageStatus;
 
 use super::pill::PillShape;
+use crate::hidden::hides_message;
 use crate::stage::frame::Frame;
 use crate::stage::layout::Route;
 
@@ -67,16 +68,9 @@ pub(super) enum State {
     Lost(f64),
 }
 
-/// Whether the author of a scene has hidden this kind of message. All kinds of heartbeats share a second name.
+/// Whether the author of a scene has hidden a message.
 pub(super) fn is_hidden(frame: &Frame<'_>, routed: RoutedMessage<'_>) -> bool {
-    let hidden = &frame.view.options.hidden;
-    if hidden.is_empty() {
-        return false;
-    }
-    let label = routed.message.label();
-    hidden
-        .iter()
-        .any(|name| *name == label.kind || (label.is_idle && name == label.look().name))
+    hides_message(&frame.view.options.hidden, routed.message)
 }
 
 /// Returns the distance from its sender at which a message is lost.

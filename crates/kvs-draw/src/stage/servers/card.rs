@@ -1,7 +1,7 @@
 //! Fills the rows of a server's card.
 
 use kvs_explain::rounds::Cell;
-use kvs_sim::schedule::SceneHeader;
+use kvs_sim::schedule::CardChoices;
 
 use super::contents::Contents;
 use super::moves::MovingKeys;
@@ -14,6 +14,7 @@ use crate::markup::{Element, element};
 use crate::stage::layout::{CROWN_EMS, is_chain};
 use crate::stage::shapes::{Anchor, FONT_SIZE_MIN, Phrase, group, path, text_width};
 use crate::stage::style::{Class, Styled};
+use crate::stage::view::ClusterView;
 
 /// A crown around the origin.
 const CROWN_PATH: &str = "M-8 6L-10-5-4.5-1 0-8 4.5-1 10-5 8 6Z";
@@ -27,16 +28,7 @@ const VALUE_FACTOR: f64 = 1.08;
 /// Draws what is inside a server's card, around the origin. `has_heading` says that the server's kind is written above
 /// its column.
 pub(super) fn draw(pen: Pen<'_>, contents: &Contents<'_>, has_heading: bool) -> Vec<Element> {
-    let mut card = Card {
-        pen,
-        contents,
-        rows: Rows::new(&pen.shape),
-        elements: Vec::new(),
-        fault: contents.fault(),
-        activity: contents.activity(),
-        rumor_words: Vec::new(),
-        free_row: None,
-    };
+    let mut card = Card::new(pen, contents);
     let beside_name = card.add_name();
     if pen.view.world.is_up(pen.server) {
         let free_room = card.add_rank(beside_name);
@@ -45,7 +37,7 @@ pub(super) fn draw(pen: Pen<'_>, contents: &Contents<'_>, has_heading: bool) -> 
             let room = card.add_rumor_sign(room);
             card.add_leftovers(room, has_heading);
         }
-    } else if !pen.shape.is_bare {
+    } else if !pen.shape.is_bare && !card.add_disk(beside_name) {
         card.add_crash();
     }
     card.elements
@@ -66,7 +58,20 @@ struct Card<'a> {
     free_row: Option<Area>,
 }
 
-impl Card<'_> {
+impl<'a> Card<'a> {
+    fn new(pen: Pen<'a>, contents: &'a Contents<'a>) -> Self {
+        Self {
+            pen,
+            contents,
+            rows: Rows::new(&pen.shape),
+            elements: Vec::new(),
+            fault: contents.fault(),
+            activity: contents.activity(),
+            rumor_words: Vec::new(),
+            free_row: None,
+        }
+    }
+
     fn add(&mut self, topic: &'static str, drawn: Element) {
         self.elements
             .push(element("g").key(topic).with("data-topic", topic).child(drawn));
@@ -116,8 +121,8 @@ impl Card<'_> {
     /// Adds the sign for the server's part in a rumor. Returns the room `beside` the name that is left.
     fn add_rumor_sign(&mut self, mut beside: Area) -> Area {
         let Pen { view, server, shape } = self.pen;
-        let chosen = &view.options.card_fields;
-        if chosen.iter().all(|field| field != SceneHeader::RUMORS) && !chosen.is_empty() {
+        let chosen = &view.options.cards.fields;
+        if chosen.iter().all(|field| field != CardChoices::RUMORS) && !chosen.is_empty() {
             return beside;
         }
         let Some(news) = view.rumor() else { return beside };
@@ -160,6 +165,72 @@ impl Card<'_> {
         };
         self.add("kind", drawn);
         true
+    }
+
+    /// Shows what a crashed server of a scene would recover from its disk. Returns whether there is anything to show.
+    fn add_disk(&mut self, beside_name: Area) -> bool {
+        let Pen { view, server, shape } = self.pen;
+        if !view.options.is_scene {
+            return false;
+        }
+        let world = view.player.world_after_restart(server);
+        let recovered = ClusterView::new(view.player, view.options).in_world(&world);
+        let contents = Contents::new(&recovered, server);
+        let pen = Pen {
+            view: &recovered,
+            ..self.pen
+        };
+        let mut disk = Card::new(pen, &contents);
+        disk.rows.next(shape.title_height + shape.term_height);
+        disk.activity.clear();
+        if !disk.add_saved_state() {
+            return false;
+        }
+
+        let wordings = if shape.footer_lines > 0 {
+            let bottom = shape.size().y / 2.0 - shape.padding() / 2.0;
+            let row = Area {
+                top: bottom - shape.footer_line_height(),
+                bottom,
+                ..disk.rows.next(0.0)
+            };
+            let words = ["on its disk".into(), "on disk".into()];
+            disk.elements
+                .extend(pen.small_print(&words, MUTED_HUE, row, Anchor::Start));
+            ["crashed", "down"].map(String::from).to_vec()
+        } else {
+            ["crashed. On its disk:", "down. On disk:", "on disk:"]
+                .map(String::from)
+                .to_vec()
+        };
+        let Some(fault) = self.pen.small_print(&wordings, BAD_HUE, beside_name, Anchor::End) else {
+            return false;
+        };
+        self.add("fault", fault);
+        self.add("disk", element("g").children(disk.elements));
+        true
+    }
+
+    /// Adds those of the log, the fields and the values that aren't empty. Returns whether there are any.
+    fn add_saved_state(&mut self) -> bool {
+        let Pen { view, server, shape } = self.pen;
+        let Some(values) = self.contents.values() else {
+            return false;
+        };
+        let log_row = self.rows.next(shape.log_height);
+        if shape.log_height > 0.0 && view.log_ends().iter().any(|(other, _)| *other == server) {
+            self.elements.push(log::draw(&self.pen, log_row));
+        }
+        let mut fields = values.field_lines();
+        fields.retain(Line::is_set);
+        fields.truncate(shape.field_lines);
+        if !fields.is_empty() {
+            self.add_lines("field", &fields, 0, fields.len());
+        }
+        if shape.value_lines > 0 && !values.keys().is_empty() {
+            self.add_values(&values);
+        }
+        !self.elements.is_empty()
     }
 
     /// Says that the server is down. Its data is hidden, so a shard also says if it has the key that was asked for.
@@ -212,7 +283,7 @@ impl Card<'_> {
         };
         let size = self.pen.shape.small_font_size();
         // If a scene is about terms, they stand out.
-        let is_chosen = self.pen.view.options.card_fields.iter().any(|field| field == "term");
+        let is_chosen = self.pen.view.options.cards.has_field("term");
         let term = self.contents.status.as_ref().and_then(|status| status.term);
         let mut phrases = wordings.iter().map(|words| match term {
             Some(term) if is_chosen => Phrase::new().value(words, hue_of_term(term)),
@@ -321,7 +392,7 @@ impl Card<'_> {
             .contents
             .values()
             .is_some_and(|values| !values.field_lines().is_empty());
-        has_field && self.pen.shape.field_lines > 0 && !self.pen.view.options.card_fields.is_empty()
+        has_field && self.pen.shape.field_lines > 0 && !self.pen.view.options.cards.fields.is_empty()
     }
 
     /// Fills `row_count` rows with lines. Their notes get rows of their own if there are enough for all of them.

@@ -140,7 +140,7 @@ impl<'a> Contents<'a> {
     /// ended before the latest action.
     pub(super) fn vote(&self) -> Option<String> {
         let status = self.status.as_ref()?;
-        if status.term.is_none() || status.leads || !self.view.options.card_fields.is_empty() {
+        if status.term.is_none() || status.leads || !self.view.options.cards.fields.is_empty() {
             return None;
         }
         let fields = self.server?.status().into_fields();

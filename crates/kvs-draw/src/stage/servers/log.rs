@@ -14,7 +14,7 @@ use crate::markup::{Element, element};
 use crate::stage::shapes::{Anchor, FONT_SIZE_MIN, Phrase, rect};
 use crate::stage::style::{Class, Styled};
 use crate::stage::token::CELL_RADIUS;
-use crate::stage::view::{ClusterView, entry_words};
+use crate::stage::view::ClusterView;
 
 /// A log has three cells if each can be this many ems wide.
 const CELL_EMS_MIN: f64 = 3.7;
@@ -54,6 +54,9 @@ pub(super) fn draw(pen: &Pen<'_>, row: Area) -> Element {
 
     let mut log = element("g").with("data-topic", "log");
     for (column, index) in indices.enumerate() {
+        if pen.view.options.is_scene && Some(index) > last_index_of_peers(pen.view, pen.server) {
+            break;
+        }
         let corner = point(row.left + column as f64 * pitch, row.top);
         let cell = Area::from_corner(corner, pitch - GAP, row.height().min(CELL_HEIGHT_EMS * em));
         let entry = entries
@@ -93,17 +96,16 @@ pub(super) fn draw(pen: &Pen<'_>, row: Area) -> Element {
 
 /// Returns the indices to show. They are the same for all servers of a group, so that their logs can be compared.
 fn window(view: &ClusterView<'_>, server: NodeId, count: u64) -> RangeInclusive<u64> {
-    let config = view.config;
-    let is_peer = |other: NodeId| {
-        config.shard_index(other) == config.shard_index(server) && config.role(other) == config.role(server)
-    };
-    let ends = view.log_ends().iter().filter(|(other, _)| is_peer(*other));
-    let mut last = ends.map(|(_, end)| *end).max().unwrap_or(0);
+    let mut last = last_index_of_peers(view, server).unwrap_or(0);
     let mut first_doomed = u64::MAX;
 
     let flights = view.player.round().into_iter().flat_map(|round| &round.flights);
     let round_end = flights.map(|flight| flight.end.progress).max();
-    for update in view.updates().iter().filter(|update| is_peer(update.server)) {
+    for update in view
+        .updates()
+        .iter()
+        .filter(|update| are_peers(view, server, update.server))
+    {
         let Cell::Entry(index) = update.cell else { continue };
         let is_ahead = update.when.progress > view.player.progress();
         match update.kind {
@@ -120,6 +122,19 @@ fn window(view: &ClusterView<'_>, server: NodeId, count: u64) -> RangeInclusive<
     first..=first + count - 1
 }
 
+fn last_index_of_peers(view: &ClusterView<'_>, server: NodeId) -> Option<u64> {
+    let ends = view
+        .log_ends()
+        .iter()
+        .filter(|(other, _)| are_peers(view, server, *other));
+    ends.map(|(_, end)| *end).max()
+}
+
+fn are_peers(view: &ClusterView<'_>, one: NodeId, other: NodeId) -> bool {
+    let config = view.config;
+    config.shard_index(one) == config.shard_index(other) && config.role(one) == config.role(other)
+}
+
 fn counts_from_zero(view: &ClusterView<'_>, server: NodeId) -> bool {
     view.player.first_world().node(server).status().next_to_apply == 0
 }
@@ -132,7 +147,7 @@ fn draw_entry(
     index: Option<String>,
     area: Area,
 ) -> Element {
-    let (words, hue) = entry_words(pen.view.player, entry);
+    let (words, hue) = pen.view.entry_words(entry);
     let doubt = if entry.state == EntryState::Proposed { "?" } else { "" };
     let words = words + doubt;
     let is_final = entry.state >= EntryState::Chosen;

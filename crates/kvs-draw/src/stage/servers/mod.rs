@@ -30,6 +30,7 @@ pub(crate) use self::standalone::ServerCard;
 use super::frame::Frame;
 use super::labels::{Labels, Reach};
 use super::layout::CardShape;
+use super::offers;
 use super::rumor::RumorState;
 use super::shapes::{TabStop, button, circle, group, hit_circle, line, path, path_dot, polyline, rect};
 use super::style::{Class, Styled};
@@ -38,7 +39,7 @@ use super::view::ClusterView;
 use crate::colors::{MUTED_HUE, QUEUE_HUE};
 use crate::floor_to_usize;
 use crate::geometry::{Area, Point, Segment, point};
-use crate::markup::Element;
+use crate::markup::{Element, element};
 
 const CORNER_RADIUS: f64 = 9.0;
 const POWER_PATH: &str = "M0-4.5v4M-2.7-2.7a3.9 3.9 0 1 0 5.4 0";
@@ -46,6 +47,10 @@ const POWER_RADIUS: f64 = 8.0;
 const POWER_HIT_RADIUS: f64 = 13.0;
 /// On a narrower card, a finger that aims at the data would hit the power button. The server's menu stands in for it.
 const POWER_CARD_WIDTH_MIN: f64 = 75.0;
+/// On a narrower card, a button with a word would cover the crown.
+const LABELED_POWER_CARD_WIDTH_MIN: f64 = 100.0;
+/// How much of such a button covers its card.
+const POWER_OVERLAP: f64 = 8.0;
 /// The distance between the dots that stand for queued requests.
 const QUEUE_SPACING: f64 = 9.0;
 const TIMER_RADIUS: f64 = 5.5;
@@ -212,21 +217,40 @@ impl ServerDrawing<'_> {
         if self.area.width() < POWER_CARD_WIDTH_MIN || self.view.options.is_locked {
             return None;
         }
+        let is_up = self.view.world.is_up(self.id);
+        let verb = if is_up { "Crash" } else { "Restart" };
+        let handle = if self.view.offers_crashes() && self.area.width() >= LABELED_POWER_CARD_WIDTH_MIN {
+            self.labeled_power_handle(verb, labels)
+        } else {
+            self.small_power_handle(labels).class_if(!is_up, Class::Wrong)
+        };
+
+        let name = self.view.name(self.id);
+        let handle = handle
+            .class_if(self.view.marks_power(self.id), Class::Marked)
+            .key(format!("power {name}"))
+            .with("data-power", self.id.0.to_string());
+        Some(button(handle, TabStop::No, format!("{verb} {name}")))
+    }
+
+    fn small_power_handle(&self, labels: &mut Labels) -> Element {
         let at = point(self.area.right - 1.0, self.area.top + 1.0);
         labels.reserve(Area::around(at, 2.0 * POWER_RADIUS, 2.0 * POWER_RADIUS));
-
-        let is_up = self.view.world.is_up(self.id);
-        let name = self.view.name(self.id);
-        let handle = group(Class::Handle, at)
+        group(Class::Handle, at)
             .class(Class::Power)
-            .class_if(!is_up, Class::Wrong)
-            .key(format!("power {name}"))
-            .with("data-power", self.id.0.to_string())
             .child(hit_circle(POWER_HIT_RADIUS))
             .child(circle(Class::Body, POWER_RADIUS))
-            .child(path(Class::Sign, POWER_PATH));
-        let verb = if is_up { "Crash" } else { "Restart" };
-        Some(button(handle, TabStop::No, format!("{verb} {name}")))
+            .child(path(Class::Sign, POWER_PATH))
+    }
+
+    /// Draws a button that stands on the top border of the card.
+    fn labeled_power_handle(&self, verb: &str, labels: &mut Labels) -> Element {
+        let size = offers::button_area(verb, Point::ORIGIN);
+        let corner = point(self.area.right, self.area.top);
+        let middle = corner + point(-size.width() / 2.0, POWER_OVERLAP - offers::BUTTON_HEIGHT / 2.0);
+        let area = offers::button_area(verb, middle);
+        labels.reserve(area);
+        offers::draw_button(element("g"), verb, area)
     }
 
     /// Draws the clock if it is wrong, or if the options ask for all clocks.

@@ -1,4 +1,4 @@
-//! A server's card outside the stage, such as at the end of its line in the space-time diagram.
+//! A server's card outside the stage, such as at the head of its line in the space-time diagram.
 
 use kvs_player::Player;
 use kvs_process::process::NodeId;
@@ -49,7 +49,7 @@ impl ServerCard {
                 let lines_min = if has_one_key { 1 } else { shape.value_lines };
                 shape.value_lines = lines_min.max(values.lines(VALUE_LINES_MAX).0.len());
             }
-            if !options.card_fields.is_empty() {
+            if !options.cards.fields.is_empty() {
                 let fields = values.field_lines();
                 shape.field_lines = shape.field_lines.max(fields.len());
                 description.extend(fields.iter().map(|line| format!(" {}{}.", line.label, line.value)));

@@ -6,15 +6,14 @@ use kvs_process::model::{Dot, HybridTimestamp, KVSResponse, Key, MergeBasis, Val
 use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::status::{Field, FieldValue};
-use kvs_sim::schedule::SceneHeader;
+use kvs_sim::schedule::CardChoices;
 use kvs_sim::words::field_words;
 
 use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue_of_term};
+use crate::stage::layout::KEYS_MAX;
 use crate::stage::rumor::RumorState;
-use crate::stage::view::{ClusterView, entry_words};
+use crate::stage::view::ClusterView;
 
-/// No card has room for more keys than this, so the others aren't even read.
-const KEYS_MAX: usize = 4;
 /// Stands for the value of a field that has none.
 const UNSET: &str = "–";
 
@@ -43,6 +42,11 @@ impl Line {
             cell: Cell::Field(name.into()),
         }
     }
+
+    /// Whether the line has more than a name.
+    pub(super) fn is_set(&self) -> bool {
+        self.value != UNSET
+    }
 }
 
 /// The data of one server.
@@ -53,7 +57,7 @@ pub(super) struct Values<'a> {
 }
 
 impl Values<'_> {
-    /// Returns the keys that have a value or a tombstone.
+    /// Returns the keys that have a value or a tombstone, as far as the author shows them.
     pub(super) fn keys(&self) -> Vec<Key> {
         let mut keys = self.server.storage().keys();
         for deleted in self.server.status().tombstones {
@@ -61,7 +65,11 @@ impl Values<'_> {
                 keys.push(deleted.clone());
             }
         }
-        keys
+        let chosen = &self.view.options.cards.keys;
+        if chosen.is_empty() {
+            return keys;
+        }
+        chosen.iter().filter(|key| keys.contains(key)).cloned().collect()
     }
 
     /// Returns at most `lines_max` lines, and the number of those that it leaves out.
@@ -105,6 +113,10 @@ impl Values<'_> {
         }
         for line in &mut lines[1..] {
             line.label = "and ".into();
+        }
+        if self.view.options.cards.has_field(CardChoices::CLOCK) {
+            // The clock has a line of its own.
+            lines.iter_mut().for_each(|line| line.notes.clear());
         }
         if let Some(newer) = self.server.held_back(key) {
             lines[0].notes = vec![format!("{newer} is held back"), format!("{newer} waits")];
@@ -318,14 +330,15 @@ impl Values<'_> {
     /// Returns the lines of the fields that the author has asked for, or else of the server's first fields.
     pub(super) fn field_lines(&self) -> Vec<Line> {
         let offered = self.server.status().into_fields();
-        let wanted = &self.view.options.card_fields;
+        let wanted = &self.view.options.cards.fields;
         if wanted.is_empty() {
             return offered.iter().map(|field| self.field_line(field)).collect();
         }
         let line_of = |word: &String| match offered.iter().find(|field| field.is_named(word)) {
             Some(field) => Some(self.field_line(field)),
             None if word == "disk" => Some(self.disk_line()),
-            None if word == SceneHeader::RUMORS => Some(self.rumor_line()),
+            None if word == CardChoices::RUMORS => Some(self.rumor_line()),
+            None if word == CardChoices::CLOCK => Some(self.clock_line()),
             None => None,
         };
 
@@ -344,6 +357,31 @@ impl Values<'_> {
         }
     }
 
+    /// Returns the vector clock of the latest key, which covers all its siblings, or else its timestamp.
+    fn clock_line(&self) -> Line {
+        let wordings = self
+            .view
+            .latest_key
+            .map(|key| self.clock_words(key))
+            .unwrap_or_default();
+        let value = if wordings.is_empty() { UNSET } else { "" };
+        Line {
+            notes: wordings,
+            ..Line::of_field(CardChoices::CLOCK, value, MUTED_HUE)
+        }
+    }
+
+    fn clock_words(&self, key: &Key) -> Vec<String> {
+        if let Some(timestamp) = timestamp_of(self.server, key) {
+            return vec![timestamp_words(timestamp)];
+        }
+        let entries = self.entries_of(&self.server.storage().entry(key).context);
+        if entries.is_empty() {
+            return Vec::new();
+        }
+        self.per_replica(&entries, " ", |count| format!(":{count}")).into()
+    }
+
     fn rumor_line(&self) -> Line {
         let (words, hue) = match self.view.rumor().and_then(|rumor| rumor.state_of(self.id)) {
             Some(RumorState::Unheard) => ("not heard", MUTED_HUE),
@@ -359,7 +397,7 @@ impl Values<'_> {
         match &field.value {
             None => {}
             Some(FieldValue::Entry(entry)) => {
-                (line.value, line.hue) = entry_words(self.view.player, entry);
+                (line.value, line.hue) = self.view.entry_words(entry);
                 let terms = entry.term.iter();
                 line.notes = terms
                     .flat_map(|term| [format!("in {}", term.number()), term.number()])

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use kvs_explain::Absence;
 use kvs_player::Player;
 use kvs_process::message::Message;
-use kvs_process::model::{KVSOperation, Outcome};
-use kvs_process::process::NodeId;
+use kvs_process::model::{KVSOperation, Outcome, Value};
+use kvs_process::process::{NodeId, Server};
 use kvs_process::status::Wait;
 use kvs_process::time::Time;
 use kvs_sim::schedule::Schedule;
@@ -71,7 +71,7 @@ const CLAIMS: &[Claim] = &[
         "“*” didn't wait for you, because it is routine and changes nothing there.",
         |it, parts| {
             let mut own = it.delivered().filter(|(.., message)| has_pill(message, parts[0]));
-            let contents = |world: &World, node| world.node(node).as_server().map(|server| server.lines());
+            let contents = |world: &World, node| world.node(node).as_server().map(Server::lines);
             Some(own.any(|(_, to, _)| contents(it.before(), to) == contents(it.after(), to)))
         },
     ),
@@ -139,7 +139,7 @@ const CLAIMS: &[Claim] = &[
         let (_, Outcome::Ok(response)) = it.ending()? else {
             return None;
         };
-        let found = response.values()?.iter().map(|value| value.as_str());
+        let found = response.values()?.iter().map(Value::as_str);
         Some(items(parts[1].trim_matches(['{', '}'])).eq(found))
     }),
     ("To *, * needs *, but * can answer.", |it, parts| {
@@ -159,7 +159,7 @@ const CLAIMS: &[Claim] = &[
     }),
     ("* has no visible effect.", |it, _| {
         let node = it.subject?;
-        let contents = |world: &World| world.node(node).as_server().map(|server| server.lines());
+        let contents = |world: &World| world.node(node).as_server().map(Server::lines);
         Some(contents(it.before()) == contents(it.after()))
     }),
     ("* is down.", |it, parts| it.are_absent(parts[0], Absence::Down)),

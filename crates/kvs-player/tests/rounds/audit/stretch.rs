@@ -370,8 +370,10 @@ impl Stretch<'_> {
         quoted.peek()?;
         let subject = self.subject?;
         let is_current = |mark| {
-            let mut events = self.events();
-            events.any(|event| matches!(event, TraceEvent::Marked { node, mark: own, .. } if *node == subject && own.0 == mark))
+            self.events().any(|event| match event {
+                TraceEvent::Marked { node, mark: own, .. } => *node == subject && own.0 == mark,
+                _ => false,
+            })
         };
         // A refusal may be explained by an earlier decision of its sender.
         let has_sent = self.delivered().any(|(from, ..)| from == subject);

@@ -79,14 +79,16 @@ impl Cursor<'_> {
 
         let column = self.column();
         let is_range = matches!(self.peek_nth(1), Some(Token::Word(word)) if word == "to");
-        let words = if is_range {
-            self.range(RangeStep::Forbidden)?.iter().map(i32::to_string).collect()
+        let choices = if is_range {
+            let numbers = self.range(RangeStep::Forbidden)?;
+            numbers.iter().map(|number| (number.to_string(), None)).collect()
         } else {
             self.choices(option.kind)?
         };
 
         let mut values = Vec::new();
-        for word in words {
+        let mut labels = Vec::new();
+        for (word, label) in choices {
             // Check only the value itself. Whether it conflicts with other options can't be known yet, because the
             // reader may change those with another setting.
             config
@@ -94,25 +96,35 @@ impl Cursor<'_> {
                 .set(option.name, &word)
                 .map_err(|error| self.error_at(column, error))?;
             let normalized = option.kind.parse(&word).map_or(word, |value| value.to_string());
+            labels.extend(label.map(|label| (normalized.clone(), label)));
             values.push(normalized);
         }
         Ok(Control::Setting(OptionControl {
             option: option.name,
             label,
             values,
+            labels,
             is_range,
         }))
     }
 
-    /// Parses the list of values that a setting offers. Without a list, a switch or a choice offers all of its values.
-    fn choices(&mut self, kind: OptionKind) -> Parsed<Vec<String>> {
-        let mut choices = match kind {
-            OptionKind::Switch if self.is_at_end() => vec!["off".into(), "on".into()],
-            OptionKind::Choice(names) if self.is_at_end() => names.iter().map(|(name, _)| (*name).into()).collect(),
+    /// Parses the values that a setting offers, each with its label if it is followed by one, as in `lww: "Latest"`.
+    /// Without a list, a switch or a choice offers all of its values.
+    fn choices(&mut self, kind: OptionKind) -> Parsed<Vec<(String, Option<String>)>> {
+        let defaults = match kind {
+            OptionKind::Switch if self.is_at_end() => vec!["off", "on"],
+            OptionKind::Choice(names) if self.is_at_end() => names.iter().map(|(name, _)| *name).collect(),
             _ => Vec::new(),
         };
+        let mut choices: Vec<_> = defaults.into_iter().map(|value| (value.into(), None)).collect();
         while choices.len() < 2 || !self.is_at_end() {
-            choices.push(self.text("at least two values, or a range such as `1 to 5`")?);
+            let value = self.text("at least two values, or a range such as `1 to 5`")?;
+            let label = if self.take_sign(":") {
+                Some(self.prose("a label")?)
+            } else {
+                None
+            };
+            choices.push((value, label));
         }
         Ok(choices)
     }

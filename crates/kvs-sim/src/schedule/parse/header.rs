@@ -9,12 +9,14 @@ use alloc::vec::Vec;
 use kvs_process::store::{Figure, Guarantee};
 
 use super::cursor::{Cursor, Parsed};
+use crate::AutoDelivery;
 use crate::schedule::vocabulary::list_message_kinds;
-use crate::schedule::{AllowedMove, CodeChoice, OrderTask, ParseProblem, SceneHeader, TimerButton};
-use crate::{AutoDelivery, Sim};
+use crate::schedule::{
+    AllowedMove, CardChoices, CodeChoice, FigurePlace, OrderTask, ParseProblem, SceneHeader, TimerButton,
+};
 
 /// The keywords of all lines that must come before the first statement.
-pub(super) const HEADER_KEYWORDS: [&str; 30] = [
+pub(super) const HEADER_KEYWORDS: [&str; 31] = [
     "version",
     "zoo",
     "seed",
@@ -37,6 +39,7 @@ pub(super) const HEADER_KEYWORDS: [&str; 30] = [
     "carry",
     "order",
     "card",
+    "arrange",
     "allow",
     "auto",
     "lattice",
@@ -64,13 +67,14 @@ impl Cursor<'_> {
             "rule" => header.rule = Some(self.prose("the rule")?),
             "figure" => {
                 header.figure = Some(self.figure()?);
-                header.hides_stage = self.take_word("alone");
+                header.figure_place = self.figure_place();
             }
             "code" => header.code = Some(self.code_choice()?),
             "hide" => header.hidden = self.one_or_more(Self::hidden_name)?,
             "show" => self.show_line(header)?,
             "speed" => header.speed = Some(self.speed()?),
-            "card" => header.card = self.card_fields()?,
+            "card" => header.cards.fields = self.card_fields()?,
+            "arrange" => header.cards.order = self.one_or_more(Self::server_name)?,
 
             "listing" => header.listing = Some(self.listing()?),
             "hole" => self.hole_line(header)?,
@@ -114,6 +118,16 @@ impl Cursor<'_> {
         Ok(CodeChoice::Handler(kind.as_ref().into()))
     }
 
+    fn figure_place(&mut self) -> FigurePlace {
+        let named = FigurePlace::KEYWORDS.into_iter().find(|(word, _)| self.take_word(word));
+        named.map_or(FigurePlace::Automatic, |(_, place)| place)
+    }
+
+    fn server_name(&mut self) -> Parsed<String> {
+        let server = self.server()?;
+        Ok(self.names.name(server).into())
+    }
+
     /// Parses one item of a `hide` line: a node, a kind of message, or `no-op`.
     fn hidden_name(&mut self) -> Parsed<String> {
         match self.peek_word() {
@@ -130,15 +144,19 @@ impl Cursor<'_> {
         is_message_kind || word == SceneHeader::NO_OP || self.names.node(word).is_some()
     }
 
-    /// Parses the rest of a line such as `show quorums clocks`.
+    /// Parses the rest of a line such as `show quorums clocks` or `show keys cart pin`.
     fn show_line(&mut self, header: &mut SceneHeader) -> Parsed<()> {
         loop {
+            if self.take_word("keys") {
+                header.cards.keys.extend(self.one_or_more(Self::key)?);
+                return Ok(());
+            }
             match self.peek_word() {
                 Some("quorums") => header.shows_quorums = true,
                 Some("clocks") => header.shows_clocks = true,
                 Some("people") => header.shows_people = true,
                 Some("path") => header.shows_path = true,
-                _ => return self.expected("`quorums`, `clocks`, `people` or `path`"),
+                _ => return self.expected("`quorums`, `clocks`, `people`, `path` or `keys`"),
             }
             self.advance();
             if self.is_at_end() {
@@ -156,29 +174,9 @@ impl Cursor<'_> {
 
     /// Parses the rest of a line such as `card term voted-for log`.
     fn card_fields(&mut self) -> Parsed<Vec<String>> {
-        let known = self.known_card_fields();
+        let known = CardChoices::known_fields(self.config());
         let expected = format!("a field of this store ({})", known.join(", "));
         self.one_or_more(|cursor| cursor.parse_word(&expected, |word| known.iter().find(|name| *name == word).cloned()))
-    }
-
-    /// Returns the field names that a `card` line accepts for this store. That line chooses which parts of a server's
-    /// state are shown.
-    fn known_card_fields(&self) -> Vec<String> {
-        let mut known: Vec<String> = SceneHeader::COMMON_CARD_FIELDS.map(String::from).into();
-
-        // A store's own fields appear only in the status of a running server, so boot a cluster to find them.
-        let sim = Sim::new(self.config(), self.schedule.seed, &mut ());
-        for server in self.config().server_ids() {
-            let status = sim.world().node(server).status();
-            let rumors = status.has_hot_rumor.is_some().then(|| SceneHeader::RUMORS.into());
-            let fields = status.into_fields().into_iter();
-            for name in fields.map(|field| field.name.replace(' ', "-")).chain(rumors) {
-                if !known.contains(&name) {
-                    known.push(name);
-                }
-            }
-        }
-        known
     }
 
     /// Parses the rest of a line such as `order linearizable "Find an order.": "Why."`.
@@ -249,7 +247,8 @@ fn is_duplicate(keyword: &str, header: &SceneHeader) -> bool {
         "lattice" => header.lattice.is_some(),
         "break" => header.lattice.as_ref().is_some_and(|scene| scene.goal.is_some()),
         "finish" => header.finish.is_some(),
-        "card" => !header.card.is_empty(),
+        "card" => !header.cards.fields.is_empty(),
+        "arrange" => !header.cards.order.is_empty(),
         _ => false,
     }
 }

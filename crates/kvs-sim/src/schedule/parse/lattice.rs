@@ -21,6 +21,7 @@ impl Cursor<'_> {
         self.expect_word("draw")?;
         let figure_depth = self.update_count()?;
         let shows_contents = self.take_word("contents");
+        let opens_on_order = self.take_word("first");
         self.expect_sign(":")?;
         let text = self.prose("an instruction")?;
 
@@ -28,6 +29,7 @@ impl Cursor<'_> {
             search_depth,
             figure_depth,
             shows_contents,
+            opens_on_order,
             text,
             replicas: Vec::new(),
             checks: Vec::new(),

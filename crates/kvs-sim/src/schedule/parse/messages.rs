@@ -1,7 +1,7 @@
 //! The methods of [`Cursor`] that parse the statements about messages, and the names of message kinds and timers.
 //!
 //! A statement such as `drop Rumor from R1 to R2 #2` consists of a [`Fate`], which says what happens to the message, a
-//! [`Pattern`], which selects messages by kind, sender and receiver, and an optional number that picks one match.
+//! [`Pattern`], which selects messages by kind, sender and receiver, and a [`MessageChoice`] among the matches.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -12,9 +12,9 @@ use kvs_process::process::NodeId;
 use kvs_process::store::Replication;
 
 use super::cursor::{Cursor, Parsed};
-use crate::schedule::Statement;
 use crate::schedule::tokens::{Token, parse_fate};
 use crate::schedule::vocabulary::{list_message_kinds, timer_names};
+use crate::schedule::{MessageChoice, Statement};
 use crate::{Fate, Pattern};
 
 /// Words with a fixed meaning in message statements. If a protocol doesn't list its kinds of messages, the parser
@@ -41,19 +41,20 @@ impl Cursor<'_> {
         }
 
         let patterns = self.patterns()?;
-        let index = self.message_number()?;
-        let statements = patterns
-            .into_iter()
-            .map(|pattern| Statement::Message { fate, pattern, index })
-            .collect();
-        Ok(Some(statements))
+        let choice = self.message_choice()?;
+        let statement = |pattern| Statement::Message {
+            fate,
+            pattern,
+            choice: choice.clone(),
+        };
+        Ok(Some(patterns.into_iter().map(statement).collect()))
     }
 
     /// Parses the rest of a message statement that has at most one sender and one receiver.
     pub(super) fn message_statement(&mut self, fate: Fate) -> Parsed<Statement> {
         let pattern = self.pattern()?;
-        let index = self.message_number()?;
-        Ok(Statement::Message { fate, pattern, index })
+        let choice = self.message_choice()?;
+        Ok(Statement::Message { fate, pattern, choice })
     }
 
     /// Parses the rest of `await Vote from Lima to Berlin #2`.
@@ -71,7 +72,7 @@ impl Cursor<'_> {
             self.rewind_to(start);
             return self.expected("a message with its sender and its receiver");
         }
-        let index = self.message_number()?;
+        let choice = self.message_choice()?;
 
         let reply = Pattern {
             kind: None,
@@ -82,14 +83,31 @@ impl Cursor<'_> {
             Statement::Message {
                 fate: Fate::Deliver,
                 pattern,
-                index,
+                choice,
             },
             Statement::Message {
                 fate: Fate::Deliver,
                 pattern: reply,
-                index: None,
+                choice: MessageChoice::default(),
             },
         ])
+    }
+
+    /// Parses the optional end of a statement, such as `with "x=1" #2`.
+    fn message_choice(&mut self) -> Parsed<MessageChoice> {
+        let mut contents = None;
+        if self.is_at_contents() {
+            self.advance();
+            contents = Some(self.prose("words of the message")?);
+        }
+        let number = self.message_number()?;
+        Ok(MessageChoice { contents, number })
+    }
+
+    /// Whether the next word is the keyword `with`, and not a node of that name.
+    fn is_at_contents(&self) -> bool {
+        self.peek_word() == Some("with")
+            && (self.peek_node().is_none() || matches!(self.peek_nth(1), Some(Token::Quoted(_))))
     }
 
     /// Parses an optional number such as `#2`, which picks one of several matching messages.
@@ -157,6 +175,7 @@ impl Cursor<'_> {
     /// Parses endpoints in the form `R1->R2`. They may be omitted if the pattern has a `kind`.
     fn arrow_pattern(&mut self, kind: Option<Arc<str>>) -> Parsed<Pattern> {
         let has_endpoints = match self.peek() {
+            Some(Token::Word(_)) if self.is_at_contents() => false,
             Some(Token::Word(_)) => kind.is_some() || self.peek_node().is_some(),
             Some(Token::Sign("*")) => true,
             _ => false,
@@ -187,7 +206,7 @@ impl Cursor<'_> {
             return Ok(vec![None]);
         }
         let mut endpoints = vec![Some(self.node()?)];
-        while self.peek_word().is_some_and(|word| word != "to") {
+        while self.peek_word().is_some_and(|word| word != "to") && !self.is_at_contents() {
             endpoints.push(Some(self.node()?));
         }
         Ok(endpoints)

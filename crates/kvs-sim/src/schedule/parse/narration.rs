@@ -17,6 +17,7 @@ pub(super) enum ContinuationLine {
     Answer(QuizAnswer),
     Goal(Statement),
     Done(String),
+    DoneIf(Statement, String),
 }
 
 impl ContinuationLine {
@@ -32,7 +33,10 @@ impl ContinuationLine {
                 }
                 task.done = Some(text);
             }
-            (Self::Goal(_) | Self::Done(_), _) => return Err(ParseProblem::StrayGoal),
+            (Self::DoneIf(condition, text), Some(Statement::Task(task))) => {
+                task.conditional_done.push((condition, text));
+            }
+            (Self::Goal(_) | Self::Done(_) | Self::DoneIf(..), _) => return Err(ParseProblem::StrayGoal),
         }
         Ok(())
     }
@@ -45,17 +49,35 @@ impl Cursor<'_> {
         let continuation = if let Some(answer) = self.quiz_answer()? {
             ContinuationLine::Answer(answer)
         } else if self.take_word("goal") {
-            if self.peek_word() == Some("invariant") && self.schedule.puzzle().is_none() {
-                return self.expected("a goal that the reader can see, such as `linearizable broken`");
-            }
-            ContinuationLine::Goal(self.expectation()?)
+            ContinuationLine::Goal(self.goal()?)
         } else if self.take_word("done") {
-            ContinuationLine::Done(self.prose("what the reader has shown")?)
+            let text = self.prose("what the reader has shown")?;
+            if self.take_word("if") {
+                ContinuationLine::DoneIf(self.condition()?, text)
+            } else {
+                ContinuationLine::Done(text)
+            }
         } else {
             return Ok(None);
         };
         self.expect_end()?;
         Ok(Some(continuation))
+    }
+
+    fn goal(&mut self) -> Parsed<Statement> {
+        if self.peek_word() == Some("invariant") && self.schedule.puzzle().is_none() {
+            return self.expected("a goal that the reader can see, such as `linearizable broken`");
+        }
+        self.expectation()
+    }
+
+    /// Parses the condition of a `done` line: a setting, such as `values=lww`, or else what a goal can be.
+    fn condition(&mut self) -> Parsed<Statement> {
+        if !self.is_followed_by("=") {
+            return self.goal();
+        }
+        let (option, value) = self.assignment()?;
+        Ok(Statement::Set { option, value })
     }
 
     /// Parses an answer such as `right "No value": "Why."`. Returns `None` unless the next word is `right` or `wrong`.

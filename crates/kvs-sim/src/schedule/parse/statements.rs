@@ -112,6 +112,7 @@ impl Cursor<'_> {
                     text,
                     goals: Vec::new(),
                     done: None,
+                    conditional_done: Vec::new(),
                     is_puzzle: keyword == "puzzle",
                 })
             }

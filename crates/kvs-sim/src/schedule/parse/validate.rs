@@ -21,7 +21,7 @@ pub(super) fn check_schedule(schedule: &Schedule) -> Result<(), ParseError> {
     // A button that only sends one request stands on the stage, and all others below the picture.
     let has_request_button = header.buttons.iter().any(SceneButton::is_single_request);
     let acts_on_stage = has_request_button || (has_task && header.buttons.is_empty());
-    if header.hides_stage && (header.code.is_some() || acts_on_stage) {
+    if header.hides_stage() && (header.code.is_some() || acts_on_stage) {
         return Err(error_at_first_statement(schedule, ParseProblem::NeedsStage));
     }
 
@@ -56,6 +56,13 @@ fn check_questions_and_tasks(lines: &[Line], header: &SceneHeader) -> Result<(),
             Statement::Task(task) => {
                 if task.goals.is_empty() {
                     return fail(ParseProblem::NoGoal);
+                }
+                for (condition, _) in &task.conditional_done {
+                    if let Statement::Set { option, value } = condition
+                        && !offers_value(header, option, value)
+                    {
+                        return fail(ParseProblem::StrayCondition(format!("{option}={value}")));
+                    }
                 }
                 is_after_task = true;
             }

@@ -3,7 +3,7 @@
 //! Some lines add to an earlier line, as `hole` adds to `listing`, so they are written in an order that the parser
 //! accepts.
 
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -12,15 +12,20 @@ use kvs_process::store::Names;
 
 use super::statement::pattern_text;
 use crate::schedule::{
-    AllowedMove, ChapterRole, CodeChoice, Control, Excerpt, FoldedLines, Hole, OptionControl, OrderTask, SceneButton,
-    SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
+    AllowedMove, CardChoices, ChapterRole, CodeChoice, Control, Excerpt, FigurePlace, FoldedLines, Hole, OptionControl,
+    OrderTask, SceneButton, SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
 };
 
 /// Writes all of `header` except `title` and `rule`, which go at the very top of the schedule.
 pub(super) fn write_scene_header(f: &mut fmt::Formatter<'_>, header: &SceneHeader, names: &Names) -> fmt::Result {
     if let Some(figure) = header.figure {
-        let suffix = if header.hides_stage { " alone" } else { "" };
-        writeln!(f, "figure {}{suffix}", figure.name())?;
+        write!(f, "figure {}", figure.name())?;
+        for (word, place) in FigurePlace::KEYWORDS {
+            if place == header.figure_place {
+                write!(f, " {word}")?;
+            }
+        }
+        writeln!(f)?;
     }
     match &header.code {
         Some(CodeChoice::CurrentStep) => writeln!(f, "code")?,
@@ -30,9 +35,7 @@ pub(super) fn write_scene_header(f: &mut fmt::Formatter<'_>, header: &SceneHeade
     if !header.hidden.is_empty() {
         writeln!(f, "hide {}", header.hidden.join(" "))?;
     }
-    if !header.card.is_empty() {
-        writeln!(f, "card {}", header.card.join(" "))?;
-    }
+    write_card_lines(f, &header.cards)?;
     write_puzzle_lines(f, header, names)?;
     write_show_lines(f, header)?;
     if let Some(speed) = header.speed {
@@ -50,6 +53,16 @@ pub(super) fn write_scene_header(f: &mut fmt::Formatter<'_>, header: &SceneHeade
         match control {
             Control::Setting(setting) => write_setting(f, setting)?,
             Control::Slider(slider) => write_slider(f, slider)?,
+        }
+    }
+    Ok(())
+}
+
+fn write_card_lines(f: &mut fmt::Formatter<'_>, cards: &CardChoices) -> fmt::Result {
+    let keys: Vec<String> = cards.keys.iter().map(ToString::to_string).collect();
+    for (keyword, words) in [("arrange", &cards.order), ("card", &cards.fields), ("show keys", &keys)] {
+        if !words.is_empty() {
+            writeln!(f, "{keyword} {}", words.join(" "))?;
         }
     }
     Ok(())
@@ -131,11 +144,19 @@ fn write_button(f: &mut fmt::Formatter<'_>, button: &SceneButton, names: &Names)
 }
 
 fn write_setting(f: &mut fmt::Formatter<'_>, setting: &OptionControl) -> fmt::Result {
-    write!(f, "setting {} {} ", setting.option, in_quotes(&setting.label))?;
-    match setting.values.as_slice() {
-        [first, .., last] if setting.is_range => writeln!(f, "{first} to {last}"),
-        values => writeln!(f, "{}", values.join(" ")),
+    write!(f, "setting {} {}", setting.option, in_quotes(&setting.label))?;
+    if let [first, .., last] = &setting.values[..]
+        && setting.is_range
+    {
+        return writeln!(f, " {first} to {last}");
     }
+    for value in &setting.values {
+        write!(f, " {value}")?;
+        if let Some(label) = setting.label_of(value) {
+            write!(f, ": {}", in_quotes(label))?;
+        }
+    }
+    writeln!(f)
 }
 
 fn write_slider(f: &mut fmt::Formatter<'_>, slider: &Slider) -> fmt::Result {

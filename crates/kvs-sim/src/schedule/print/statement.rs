@@ -62,10 +62,13 @@ impl fmt::Display for NamedStatement<'_> {
                 }
                 Ok(())
             }
-            Statement::Message { fate, pattern, index } => {
+            Statement::Message { fate, pattern, choice } => {
                 write!(f, "{} {}", fate_keyword(*fate), pattern_text(pattern, self.names))?;
-                if let Some(index) = index {
-                    write!(f, " #{index}")?;
+                if let Some(contents) = &choice.contents {
+                    write!(f, " with {}", in_quotes(contents))?;
+                }
+                if let Some(number) = choice.number {
+                    write!(f, " #{number}")?;
                 }
                 Ok(())
             }
@@ -245,6 +248,12 @@ impl NamedStatement<'_> {
         }
         if let Some(done) = &task.done {
             write!(f, "\ndone {}", in_quotes(done))?;
+        }
+        for (condition, done) in &task.conditional_done {
+            // So is a condition, which may also be written like a `set` statement.
+            let statement = condition.text(self.names);
+            let (_keyword, condition) = statement.split_once(' ').unwrap_or_default();
+            write!(f, "\ndone {} if {condition}", in_quotes(done))?;
         }
         Ok(())
     }

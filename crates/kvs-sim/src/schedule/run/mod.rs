@@ -190,7 +190,7 @@ impl<'a> Interpreter<'a> {
                 changes,
             } => self.change_links(links, &changes, observer),
             Statement::PacketLoss { requests, replies } => self.set_packet_loss(requests, replies, observer),
-            Statement::Message { fate, pattern, index } => self.apply_fate(fate, pattern, index, observer),
+            Statement::Message { fate, pattern, choice } => self.apply_fate(fate, pattern, &choice, observer),
 
             Statement::Run(span) => self.run_for(span, observer),
             Statement::At { time, events: None } => self.run_to(time.into(), observer),

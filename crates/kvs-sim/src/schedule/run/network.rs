@@ -4,16 +4,18 @@
 //! `links loss=10%` keeps all other options as they are. This module resolves them into inputs that carry a message ID
 //! or a complete set of options.
 
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::message::PacketLoss;
+use kvs_process::data::quotes::in_quotes;
+use kvs_process::message::{Message, PacketLoss};
 use kvs_process::random::Probability;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, LinkOptions, OptionError};
 use kvs_process::time::Span;
 
 use super::{Interpreter, LineProblem};
+use crate::schedule::MessageChoice;
 use crate::schedule::arrivals::Arrivals;
 use crate::schedule::vocabulary::{list_message_kinds, message_kinds};
 use crate::world::{MessageStatus, Observer, World};
@@ -26,16 +28,16 @@ const MESSAGE_TIMEOUT: Span = Span::from_secs(10);
 const LISTED_MESSAGES_MAX: usize = 8;
 
 impl Interpreter<'_> {
-    /// Executes a statement such as `drop Rumor #2`. `number` counts the matching messages from 1, oldest first.
+    /// Executes a statement such as `drop Rumor #2`.
     pub(super) fn apply_fate(
         &mut self,
         fate: Fate,
         pattern: Pattern,
-        number: Option<u32>,
+        choice: &MessageChoice,
         observer: &mut dyn Observer,
     ) -> Result<(), LineProblem> {
-        // Without a number, `hold`, `release` and `drop all` apply to every matching message.
-        if number.is_none() {
+        // Without a choice, `hold`, `release` and `drop all` apply to every matching message.
+        if *choice == MessageChoice::default() {
             match fate {
                 Fate::Hold => return self.act(Input::Hold(pattern), observer),
                 Fate::Release => return self.act(Input::Release(pattern), observer),
@@ -44,14 +46,13 @@ impl Interpreter<'_> {
             }
         }
 
-        let index = number.map(|number| number as usize - 1);
         let input = if self.manual_network.is_some() {
             Input::Message {
-                id: self.find_in_puzzle(&pattern, index)?,
+                id: self.find_in_puzzle(&pattern, choice)?,
                 fate,
             }
         } else {
-            self.resolve_or_await_message(fate, pattern, index.unwrap_or(0), observer)?
+            self.resolve_or_await_message(fate, pattern, choice, observer)?
         };
         self.act(input, observer)
     }
@@ -63,7 +64,7 @@ impl Interpreter<'_> {
         count: u32,
         observer: &mut dyn Observer,
     ) -> Result<(), LineProblem> {
-        let in_flight = self.list_messages_in_flight();
+        let in_flight = self.list_alternatives(pattern, &MessageChoice::default());
         let deadline = self.world().now() + MESSAGE_TIMEOUT;
         let mut arrivals = Arrivals::default();
         let mut matches = 0;
@@ -85,38 +86,39 @@ impl Interpreter<'_> {
         Ok(())
     }
 
-    /// Finds the message that a statement selects in a puzzle. Without an index, that is the newest match rather than
+    /// Finds the message that a statement selects in a puzzle. Without a number, that is the newest match rather than
     /// the oldest, because old messages that the reader never delivers stay in flight forever.
-    fn find_in_puzzle(&self, pattern: &Pattern, index: Option<usize>) -> Result<Sequence, LineProblem> {
-        let mut matches = selectable_messages(pattern, self.world());
-        let id = match index {
-            Some(index) => matches.nth(index),
+    fn find_in_puzzle(&self, pattern: &Pattern, choice: &MessageChoice) -> Result<Sequence, LineProblem> {
+        let mut matches = self.messages_with_contents(pattern, choice);
+        let id = match choice.number {
+            Some(number) => matches.nth(number as usize - 1),
             None => matches.last(),
         };
         id.ok_or_else(|| LineProblem::NoSuchMessage {
-            in_flight: self.list_messages_in_flight(),
+            in_flight: self.list_alternatives(pattern, choice),
         })
     }
 
-    /// Returns the input that applies `fate` to the matching message at `index`. If nothing matches yet, `drop` applies
+    /// Returns the input that applies `fate` to the chosen message. If nothing matches yet, `drop` applies
     /// to the next match, and `deliver` runs the simulation until the message is sent.
     fn resolve_or_await_message(
         &mut self,
         fate: Fate,
         pattern: Pattern,
-        index: usize,
+        choice: &MessageChoice,
         observer: &mut dyn Observer,
     ) -> Result<Input, LineProblem> {
-        let find = |interpreter: &Self| selectable_messages(&pattern, interpreter.world()).nth(index);
+        let index = choice.number.map_or(0, |number| number as usize - 1);
+        let find = |interpreter: &Self| interpreter.messages_with_contents(&pattern, choice).nth(index);
         if let Some(id) = find(self) {
             return Ok(Input::Message { id, fate });
         }
-        if fate == Fate::Drop && index == 0 {
+        if fate == Fate::Drop && index == 0 && choice.contents.is_none() {
             return Ok(Input::DropNext(pattern));
         }
 
         // List the messages before waiting, so that an error shows what was in flight when the line was reached.
-        let in_flight = self.list_messages_in_flight();
+        let in_flight = self.list_alternatives(&pattern, choice);
         if fate == Fate::Deliver {
             self.advance_past_answer(observer)?;
             if let Some(id) = self.step_until(MESSAGE_TIMEOUT, observer, find)? {
@@ -144,8 +146,31 @@ impl Interpreter<'_> {
         Ok(())
     }
 
-    fn list_messages_in_flight(&self) -> String {
-        let messages = self.world().in_flight();
+    /// Like [`selectable_messages`], but only those that have the contents that `choice` asks for.
+    fn messages_with_contents(
+        &self,
+        pattern: &Pattern,
+        choice: &MessageChoice,
+    ) -> impl Iterator<Item = Sequence> + use<> {
+        let mut ids: Vec<Sequence> = selectable_messages(pattern, self.world()).collect();
+        if let Some(wanted) = &choice.contents {
+            let mut messages = self.world().in_flight();
+            messages.retain(|(_, _, envelope)| has_words(&self.contents_of(&envelope.message), wanted));
+            ids.retain(|id| messages.iter().any(|(other, ..)| other == id));
+        }
+        ids.into_iter()
+    }
+
+    fn contents_of(&self, message: &Message) -> String {
+        self.names.replace_ids(&message.label().to_string())
+    }
+
+    /// Lists the messages in flight for an error. If only their contents are wrong, lists just the pattern's matches.
+    fn list_alternatives(&self, pattern: &Pattern, choice: &MessageChoice) -> String {
+        let mut messages = self.world().in_flight();
+        if choice.contents.is_some() && selectable_messages(pattern, self.world()).next().is_some() {
+            messages.retain(|(_, _, envelope)| pattern.matches(envelope.from, envelope.to, &envelope.message));
+        }
         let mut listed = Vec::new();
         for (_, status, envelope) in messages.iter().take(LISTED_MESSAGES_MAX) {
             let from = self.names.name(envelope.from);
@@ -155,7 +180,11 @@ impl Interpreter<'_> {
                 MessageStatus::Held => " (held)",
                 MessageStatus::Parked => " (waits for its sender's disk)",
             };
-            listed.push(format!("{} {from}->{to}{remark}", envelope.message.kind()));
+            let contents = match choice.contents {
+                Some(_) => format!(" with {}", in_quotes(&self.contents_of(&envelope.message))),
+                None => String::new(),
+            };
+            listed.push(format!("{} {from}->{to}{contents}{remark}", envelope.message.kind()));
         }
 
         match messages.len() {
@@ -241,6 +270,14 @@ pub(crate) fn selectable_messages(pattern: &Pattern, world: &World) -> impl Iter
         .into_iter()
         .filter(|(_, status)| *status != MessageStatus::Parked)
         .map(|(id, _)| id)
+}
+
+/// Whether `words` occur in a text, and aren't only a part of longer words. So `x=1` isn't found in `x=12`.
+fn has_words(text: &str, words: &str) -> bool {
+    text.match_indices(words).any(|(start, _)| {
+        let (before, after) = (&text[..start], &text[start + words.len()..]);
+        !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
+    })
 }
 
 /// Sets options by name, and validates the resulting configuration.

@@ -3,7 +3,7 @@
 use std::cell::{Cell, RefCell};
 
 use crate::model::guide::GuidedPlayer;
-use crate::model::scene_draft::{SceneDraft, SceneEdits};
+use crate::model::scene_draft::{CardList, SceneDraft, SceneEdits};
 use crate::ui::saved::{Area, Entry};
 
 /// The key of the text in "A scene as text", which is stored as it is.
@@ -15,24 +15,46 @@ pub(super) struct SavedDraft {
     pub(super) scene: RefCell<Option<SceneDraft>>,
     /// Each store has edits of its own, so that a scene about another store takes no title or caption from them.
     entry: Entry<SceneEdits>,
+    store: String,
+    /// The text of each [`CardList`].
+    card_texts: RefCell<[String; 3]>,
     has_failed_to_save: Cell<bool>,
 }
 
 impl SavedDraft {
     /// Applies the saved edits to the scene of a run. The run of a comparison has no scene.
     pub(super) fn open(run: &GuidedPlayer, is_comparison: bool) -> Self {
+        let store = run.player.config().name();
+        let saved_text = |list| Area::Session.get(&cards_key(store, list)).unwrap_or_default();
         let draft = Self {
             scene: RefCell::default(),
-            entry: Entry::new(
-                Area::Session,
-                format!("kvs-zoo/draft/scene/{}", run.player.config().name()),
-            ),
+            entry: Entry::new(Area::Session, format!("kvs-zoo/draft/scene/{store}")),
+            store: store.into(),
+            card_texts: RefCell::new(CardList::ALL.map(saved_text)),
             has_failed_to_save: Cell::new(false),
         };
         if !is_comparison {
             draft.scene.replace(SceneDraft::with_edits(run, draft.edits()));
         }
+        if let Some(scene) = draft.scene.borrow_mut().as_mut() {
+            for list in CardList::ALL {
+                scene.set_cards(list, &draft.card_text(list));
+            }
+        }
         draft
+    }
+
+    pub(super) fn card_text(&self, list: CardList) -> String {
+        self.card_texts.borrow()[list as usize].clone()
+    }
+
+    pub(super) fn set_card_text(&self, list: CardList, text: String) {
+        if let Some(scene) = self.scene.borrow_mut().as_mut() {
+            scene.set_cards(list, &text);
+        }
+        let is_saved = Area::Session.set(&cards_key(&self.store, list), &text);
+        self.has_failed_to_save.set(!is_saved);
+        self.card_texts.borrow_mut()[list as usize] = text;
     }
 
     pub(super) fn edits(&self) -> SceneEdits {
@@ -65,4 +87,9 @@ impl SavedDraft {
             "An earlier draft {problem}. It can't be opened here, and stays as it is."
         ))
     }
+}
+
+/// Returns the key of a list's text, which is stored as it is.
+fn cards_key(store: &str, list: CardList) -> String {
+    format!("kvs-zoo/draft/cards/{store}/{}", list.name())
 }

@@ -3,14 +3,14 @@
 use std::rc::Rc;
 
 use kvs_process::store::Figure;
-use kvs_sim::schedule::CodeChoice;
 use kvs_sim::schedule::storyboard::StoryboardStep;
+use kvs_sim::schedule::{CardChoices, CodeChoice};
 use yew::functional::UseForceUpdateHandle;
 use yew::prelude::*;
 
 use super::saved_draft::SavedDraft;
 use super::storage_warning;
-use crate::model::scene_draft::SceneDraft;
+use crate::model::scene_draft::{CardList, SceneDraft};
 use crate::ui::panels::field_value;
 
 /// Follows the name or the title of a figure in a choice without the stage.
@@ -93,9 +93,10 @@ impl Form {
                         oninput={on_title} />
                 </label>
                 { self.picture_field(draft) }
-                if !header.hides_stage { { self.code_field(draft) } }
+                if !header.hides_stage() { { self.code_field(draft) } }
             </div>
-            if !header.hides_stage {
+            <div class="fields">{ for CardList::ALL.map(|list| self.card_field(draft, list)) }</div>
+            if !header.hides_stage() {
                 <label class="choice">
                     <input type="checkbox" checked={header.shows_path} onchange={on_path} />
                     { "Follow each request, message by message" }
@@ -112,7 +113,7 @@ impl Form {
         });
         let options = |suffix: &'static str| {
             figures.iter().map(move |figure| {
-                let selected = header.figure == Some(*figure) && header.hides_stage == (suffix == ALONE);
+                let selected = header.figure == Some(*figure) && header.hides_stage() == (suffix == ALONE);
                 let value = [figure.name(), suffix].concat();
                 html! { <option {value} {selected}>{ figure.title() }{ suffix }</option> }
             })
@@ -122,8 +123,39 @@ impl Form {
                 <select data-testid="scene-figure" {onchange}>
                     <option value="" selected={header.figure.is_none()}>{ "The servers" }</option>
                     <optgroup label="A figure alone, at the full width">{ for options(ALONE) }</optgroup>
-                    <optgroup label="A figure beside the servers">{ for options("") }</optgroup>
+                    <optgroup label="A figure and the servers, with a switch">{ for options("") }</optgroup>
                 </select>
+            </label>
+        }
+    }
+
+    /// Renders the field for one of the lists that decide about the servers' cards.
+    fn card_field(&self, draft: &SceneDraft, list: CardList) -> Html {
+        let label = match list {
+            CardList::Order => "Servers that come first",
+            CardList::Fields => "Fields on the cards",
+            CardList::Keys => "Keys on the cards",
+        };
+        let form = self.clone();
+        let oninput = move |event: InputEvent| {
+            form.draft.set_card_text(list, field_value(&event));
+            form.redraw.force_update();
+        };
+
+        let config = &draft.storyboard.recording.config;
+        let text = self.draft.card_text(list);
+        let known = list.known_words(config).join(" ");
+        let refused = list.set(&text, &mut CardChoices::default(), config).join(", ");
+        html! {
+            <label>{ label }
+                <input data-testid={format!("scene-cards-{}", list.name())} value={text} placeholder={known.clone()}
+                    aria-invalid={(!refused.is_empty()).to_string()} {oninput} />
+                if !refused.is_empty() {
+                    <small role="status">
+                        { format!("Left out: {refused}.") }
+                        if !known.is_empty() { { format!(" Choose from: {known}") } }
+                    </small>
+                }
             </label>
         }
     }

@@ -237,12 +237,10 @@ fn FailureDiagram(FailureDiagramProps { found }: &FailureDiagramProps) -> Html {
         })
     };
 
-    let verdict = html! { <p><bdi>{ sentence(&found.headline) }</bdi></p> };
+    let verdict = sentence(&found.headline);
     match &*diagram {
         Ok(diagram) => html! {
-            <div class="scene"><div class="scene-box scene-board">
-                { puzzle::failure_frame(&diagram.borrow(), verdict, &[], &on_turn) }
-            </div></div>
+            <div class="scene">{ puzzle::failure_frame(&diagram.borrow(), &verdict, &[], &on_turn) }</div>
         },
         Err(error) => html! { <p class="trouble">{ sentence(&error.to_string()) }</p> },
     }

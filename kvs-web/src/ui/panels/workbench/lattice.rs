@@ -1,9 +1,10 @@
 //! The methods of [`WorkbenchPanel`] that are specific to lattice exercises.
 //!
 //! In these exercises, the reader writes a value that replicas merge, and the scene lists the checks that it must
-//! pass. The run pane shows an [interactive figure](super::lattice_figure). On the first tab, the banner above the
-//! figure gives the scene's task, and on the other tabs it gives the verdict.
+//! pass. The run pane shows an [interactive figure](super::lattice_figure). On the first tab, it is in the frame
+//! of a scene, with the task. On the other tabs, it is below the verdict.
 
+use kvs_lesson::scene_words::{Mood, SceneWords};
 use kvs_lesson::workbench::TestState;
 use kvs_lesson::workbench::lattice::{Help, LatticeSession, LatticeVerdict};
 use kvs_sim::schedule::LatticeScene;
@@ -11,8 +12,9 @@ use kvs_sim::words::counted;
 use yew::prelude::*;
 
 use super::banner::{Banner, BannerKind};
-use super::widgets::button;
+use super::lattice_figure::describe_move;
 use super::{Msg, WorkbenchPanel, WorkbenchTab};
+use crate::ui::panels::scene_frame::{Controls, ReservedSpace, SceneFrame, Words};
 
 impl WorkbenchPanel {
     /// Returns the lattice exercise and the run in its figure, if the run pane currently shows that figure.
@@ -28,52 +30,59 @@ impl WorkbenchPanel {
     }
 
     pub(super) fn lattice_pane(&self, scene: &LatticeScene, session: &LatticeSession, clients: &[String]) -> Html {
-        let is_on_scene_tab = self.tab == WorkbenchTab::Scene;
-        let banner = if is_on_scene_tab {
-            self.lattice_task_banner(scene, session)
-        } else {
-            self.lattice_verdict_banner(scene)
-        };
-
-        let mut help_buttons = Vec::new();
-        if is_on_scene_tab && scene.goal.is_some() {
-            let on_hint = (!self.is_lattice_puzzle_won()).then(|| self.on_click(|| Msg::Help(Help::Hint)));
-            help_buttons.push(button("Hint", "scene-hint", on_hint));
-            help_buttons.push(button(
-                "Show me",
-                "scene-show",
-                Some(self.on_click(|| Msg::Help(Help::Solution))),
-            ));
+        if self.tab != WorkbenchTab::Scene {
+            let banner = self.lattice_verdict_banner(scene);
+            return self.tools.lattice_figure(&banner, session, clients);
         }
 
-        self.tools
-            .lattice_figure(&banner, session, &scene.checks, clients, help_buttons)
+        let has_goal = scene.goal.is_some();
+        let is_open = has_goal && !self.is_lattice_puzzle_won();
+        let frame = SceneFrame {
+            class: classes!("scene-lattice"),
+            words: Words {
+                current: self.lattice_words(scene, session),
+                clients,
+                reserved: html! { <ReservedSpace scene={self.scene.clone()} /> },
+                ..Words::default()
+            },
+            picture: self.tools.lattice_picture(session, clients),
+            controls: Controls {
+                hint: is_open.then(|| self.on_click(|| Msg::Help(Help::Hint))),
+                show_me: has_goal.then(|| self.on_click(|| Msg::Help(Help::Solution))),
+                ..self.tools.lattice_controls(session)
+            },
+        };
+        frame.render()
     }
 
-    fn lattice_task_banner(&self, scene: &LatticeScene, session: &LatticeSession) -> Banner {
+    fn lattice_words(&self, scene: &LatticeScene, session: &LatticeSession) -> SceneWords {
         let is_starting_code = *self.bench.draft() == self.bench.exercise().start;
-        let default_remark = if is_starting_code {
-            ""
-        } else {
-            "The replicas run your version of the code."
+        let task = SceneWords::of_task(&scene.text);
+        let mut words = match (&scene.goal, session.view()) {
+            (Some(goal), Some(view)) if view.is_won => {
+                let violation = view.violation.as_deref().unwrap_or_default();
+                let mut words = SceneWords::of_success(&scene.text, "", session.reader_moved_last());
+                words.headline = violation.into();
+                // `goal.done` explains why the starting code fails, so it may not apply to the reader's.
+                if is_starting_code {
+                    words.reason.clone_from(&goal.done);
+                }
+                words
+            }
+            _ if session.hint().is_some() => task.with_feedback(Mood::Hint, "Hint", "Try the marked move."),
+            _ if session.is_full() => task.with_feedback(Mood::Missed, "This run is full.", "Go back, or start over."),
+            (_, Some(view)) if session.shown() > 0 => SceneWords {
+                reason: describe_move(view, ""),
+                ..task
+            },
+            _ => task,
         };
-        let remark = self.tools.notice.as_deref().unwrap_or(default_remark);
-
-        if let Some(goal) = &scene.goal
-            && self.is_lattice_puzzle_won()
-        {
-            let credit = if session.reader_moved_last() {
-                "You did it."
-            } else {
-                "My solution."
-            };
-            // `goal.done` explains why the starting code fails. Omit it if the reader has changed the code, since it
-            // may no longer apply.
-            let explanation = if is_starting_code { goal.done.as_str() } else { "" };
-            Banner::new(BannerKind::Won, &format!("**{credit}** {explanation}"), remark)
-        } else {
-            Banner::new(BannerKind::Task, &scene.text, remark)
+        if let Some(notice) = &self.tools.notice {
+            words.note = notice.to_string();
+        } else if !is_starting_code {
+            words.note = "The replicas run your version of the code.".into();
         }
+        words
     }
 
     fn lattice_verdict_banner(&self, scene: &LatticeScene) -> Banner {

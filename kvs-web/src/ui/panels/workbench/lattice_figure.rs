@@ -1,55 +1,69 @@
-//! The interactive figure of a lattice, which is a value that replicas merge.
+//! The interactive picture of a lattice, which is a value that replicas merge.
 //!
-//! A worker draws the figure from the reader's code. Below it, each replica has a row of buttons with which the reader
-//! makes the next move, and colored dots that show which clients' updates have reached that replica.
+//! It has the parts of a puzzle: a card with buttons heads each replica's lane, and gossip waits at the lane's end
+//! until the reader delivers it. Between them is the [timeline](super::lattice_timeline), or else the Hasse diagram
+//! that a worker draws from the reader's code.
 //!
-//! These methods of [`CodeTools`] only render. The moves so far and the latest drawing are in a [`LatticeSession`].
+//! These methods of [`CodeTools`] only render. The moves so far and the latest view are in a [`LatticeSession`].
 
-use kvs_draw::colors::hue;
-use kvs_lesson::workbench::lattice::{LatticeMove, LatticeSession, LatticeView, ReplicaButton, ReplicaView};
-use kvs_sim::schedule::LatticeCheck;
+use kvs_lesson::workbench::lattice::{
+    LatticePicture, LatticeSession, LatticeView, ReplicaButton, ReplicaView, WaitingGossip,
+};
 use yew::prelude::*;
 
 use super::banner::Banner;
+use super::lattice_timeline::{color_class, timeline, value};
 use super::tools::{CodeTools, ToolMsg};
-use super::widgets::{button, caption};
+use super::widgets::caption;
+use crate::ui::panels::scene_frame::{Controls, Progress};
 
 /// A client's updates are shown as one dot each, up to this many. A larger count is written as a number, as in `4×●`.
 const DOTS_MAX: u32 = 3;
 
 impl CodeTools {
-    /// Renders the figure with its banner and its controls. `extra_buttons` are placed at the end of the footer.
-    pub fn lattice_figure(
-        &self,
-        banner: &Banner,
-        session: &LatticeSession,
-        checks: &[LatticeCheck],
-        clients: &[String],
-        extra_buttons: Vec<Html>,
-    ) -> Html {
-        let view = session.view();
-        let class = classes!("bench-picture", session.is_stale().then_some("stale"));
-        // The SVG is safe to insert, because all text in it was escaped when it was drawn.
-        let svg = view.map(|view| Html::from_html_unchecked(view.svg.clone().into()));
-        let description = view.map(|view| describe_move(view, banner)).unwrap_or_default();
-        let replica_rows = view
-            .iter()
-            .flat_map(|view| &view.replicas)
-            .map(|replica| self.replica_row(replica, session, clients));
-
+    /// Renders the picture below the verdict on the code.
+    pub fn lattice_figure(&self, banner: &Banner, session: &LatticeSession, clients: &[String]) -> Html {
+        let description = session.view().map(|view| describe_move(view, &banner.headline));
         html! { <>
             { banner.view(clients) }
-            <div {class} ref={self.picture_area.clone()} data-testid="lattice" role="group" aria-label="The lattice"
-                tabindex="0">
-                { svg }
-            </div>
-            { caption(&description, clients) }
-            <div class="bench-replicas">{ for replica_rows }</div>
-            { self.lattice_footer(session, checks, extra_buttons) }
+            { self.lattice_picture(session, clients) }
+            { caption(&description.unwrap_or_default(), clients) }
+            { self.lattice_controls(session).render() }
         </> }
     }
 
-    fn replica_row(&self, replica: &ReplicaView, session: &LatticeSession, clients: &[String]) -> Html {
+    pub(super) fn lattice_picture(&self, session: &LatticeSession, clients: &[String]) -> Html {
+        let view = session.view();
+        let replicas = view.map_or(&[][..], |view| &view.replicas);
+        let names: Vec<&str> = replicas.iter().map(|replica| replica.name.as_str()).collect();
+        let cards = replicas.iter().enumerate();
+        let cards = cards.map(|(index, replica)| self.replica_card(index, replica, session, clients));
+        let inboxes = replicas.iter().map(|replica| {
+            html! { <div>{ for replica.inbox.iter().map(|gossip| self.waiting_gossip(gossip, session)) }</div> }
+        });
+
+        html! {
+            <div class={classes!("lattice-picture", session.is_stale().then_some("stale"))}>
+                <div data-lanes={replicas.len().to_string()}>
+                    <div class="lattice-cards">{ for cards }</div>
+                    if session.picture() == LatticePicture::Timeline {
+                        { timeline(view.map_or(&[], |view| &view.events), &names) }
+                    }
+                    // This keeps its size while it is hidden, so that the worker can draw for that size.
+                    <div class="bench-picture" ref={self.picture_area.clone()} data-testid="lattice" role="group"
+                        aria-label="The lattice" tabindex="0">
+                        if session.picture() == LatticePicture::Order {
+                            // The SVG is safe to insert, because all text in it was escaped when it was drawn.
+                            { view.map(|view| Html::from_html_unchecked(view.svg.clone().into())) }
+                        }
+                    </div>
+                    <div class="lattice-inboxes">{ for inboxes }</div>
+                </div>
+            </div>
+        }
+    }
+
+    fn replica_card(&self, index: usize, replica: &ReplicaView, session: &LatticeSession, clients: &[String]) -> Html {
         let mut dots = Vec::new();
         for (index, (&count, client)) in replica.update_counts.iter().zip(clients).enumerate() {
             if count > 0 {
@@ -57,63 +71,71 @@ impl CodeTools {
             }
         }
 
-        let buttons = replica.buttons.iter().map(|button| self.move_button(button, session));
+        let updates = replica.updates.iter();
+        let buttons = updates.map(|button| self.move_button(button, html! { &button.label }, session));
         html! {
-            <div role="group" aria-label={replica.name.clone()} data-testid="replica">
-                <b>{ &replica.name }<span>{ for dots }</span></b>
-                { for buttons }
+            <div class={replica.is_wrong.then_some("wrong")} role="group" aria-label={replica.name.clone()}
+                data-testid="replica">
+                <p><strong>{ &replica.name }</strong><span title="The updates that have arrived">{ for dots }</span></p>
+                <div class="lattice-state">{ value(&replica.value) }</div>
+                <div class={classes!("lattice-updates", color_class(index))}>{ for buttons }</div>
             </div>
         }
     }
 
-    fn move_button(&self, button: &ReplicaButton, session: &LatticeSession) -> Html {
-        let action = button.action;
-        let class = match action {
-            Some(LatticeMove::Update { replica, .. }) => Some(color_class(replica)),
-            _ => None,
-        };
-        let disabled = action.is_none() || session.is_full();
-        let onclick = action.map(|action| self.on_click(move || ToolMsg::MakeMove(action)));
+    fn waiting_gossip(&self, gossip: &WaitingGossip, session: &LatticeSession) -> Html {
+        let words = html! { <><b>{ &gossip.value.label }</b><span>{ &gossip.deliver.label }</span></> };
         html! {
-            <button title={button.description.clone()} {disabled} {onclick}>
-                <span {class}>{ &button.label }</span>
-            </button>
+            <div class={classes!("lattice-gossip", (!gossip.has_news).then_some("old"))}>
+                { self.move_button(&gossip.deliver, words, session) }
+                { gossip.cross.as_ref().map(|cross| self.move_button(cross, html! { &cross.label }, session)) }
+            </div>
         }
     }
 
-    fn lattice_footer(&self, session: &LatticeSession, checks: &[LatticeCheck], extra_buttons: Vec<Html>) -> Html {
-        let shown_moves = session.shown();
-        let total_moves = session.moves().len();
-        let on_back = (shown_moves > 0).then(|| self.on_click(|| ToolMsg::StepBy(-1)));
-        let on_next = (shown_moves < total_moves).then(|| self.on_click(|| ToolMsg::StepBy(1)));
-        let on_reset = (total_moves > 0).then(|| self.on_click(|| ToolMsg::ResetLattice));
-
-        let legend = if session.is_full() {
-            "This run has reached its maximum length."
-        } else if checks.contains(&LatticeCheck::Monotonic) {
-            "Green: a replica makes a promise."
-        } else {
-            "Each dot marks an update that has arrived."
-        };
-
+    fn move_button(&self, button: &ReplicaButton, words: Html, session: &LatticeSession) -> Html {
+        let action = button.action;
+        let class = (session.hint() == Some(action)).then_some("hinted");
         html! {
-            <footer>
-                { button("Back", "step-before", on_back) }
-                { button("Next", "step-after", on_next) }
-                { button("Reset", "scene-again", on_reset) }
-                <span class="bench-key">{ legend }</span>
-                { for extra_buttons }
-            </footer>
+            <button {class} title={button.description.clone()} disabled={session.is_full()}
+                onclick={self.on_click(move || ToolMsg::MakeMove(action))}>{ words }</button>
+        }
+    }
+
+    /// Returns the controls that go through the moves so far, and that switch the picture.
+    pub(super) fn lattice_controls(&self, session: &LatticeSession) -> Controls {
+        let step = session.shown();
+        let steps = session.moves().len();
+        let tab = |picture, name: &'static str, label: &'static str| {
+            html! {
+                <button aria-pressed={(session.picture() == picture).to_string()} data-pane={name}
+                    onclick={self.on_click(move || ToolMsg::ShowLattice(picture))}>{ label }</button>
+            }
+        };
+        Controls {
+            back: (step > 0).then(|| self.on_click(|| ToolMsg::StepBy(-1))),
+            next: (step < steps).then(|| self.on_click(|| ToolMsg::StepBy(1))),
+            progress: Progress {
+                step,
+                steps,
+                is_won: session.view().is_some_and(|view| view.is_won),
+                on_seek: Some(self.on_event(|step| Some(ToolMsg::ShowStep(step)))),
+            },
+            start_over: (steps > 0).then(|| self.on_click(|| ToolMsg::ResetLattice)),
+            views: html! {
+                <div class="scene-tabs" role="group" aria-label="View">
+                    { tab(LatticePicture::Timeline, "timeline", "Timeline") }
+                    { tab(LatticePicture::Order, "lattice", "Lattice") }
+                </div>
+            },
+            ..Controls::default()
         }
     }
 }
 
-/// Returns the caption of the current move, followed by any violation that the banner doesn't already report.
-fn describe_move(view: &LatticeView, banner: &Banner) -> String {
-    let violation = view
-        .violation
-        .as_deref()
-        .filter(|violation| *violation != banner.headline);
+/// Returns the caption of the current move, followed by any violation that the headline doesn't already report.
+pub(super) fn describe_move(view: &LatticeView, headline: &str) -> String {
+    let violation = view.violation.as_deref().filter(|violation| *violation != headline);
     format!("{} {}", view.caption, violation.unwrap_or_default())
 }
 
@@ -125,9 +147,4 @@ fn dots_for_client(index: usize, name: &str, count: u32) -> Html {
         "●".repeat(count as usize)
     };
     html! { <i class={color_class(index)} role="img" aria-label={description}>{ dots }</i> }
-}
-
-/// Returns the CSS class that shows text in the color of the client with this index.
-fn color_class(index: usize) -> String {
-    format!("f-{}", hue(index as u64))
 }

@@ -31,6 +31,7 @@ pub(super) mod editor;
 mod ending;
 mod lattice;
 mod lattice_figure;
+mod lattice_timeline;
 mod layout;
 mod lifecycle;
 mod message;

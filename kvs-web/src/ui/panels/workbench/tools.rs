@@ -14,7 +14,7 @@ use gloo_timers::callback::Timeout;
 use kvs_interpreter::{Completion, Error, LineValues};
 use kvs_lesson::words::sentence;
 use kvs_lesson::work::JobReport;
-use kvs_lesson::workbench::lattice::LatticeMove;
+use kvs_lesson::workbench::lattice::{LatticeMove, LatticePicture};
 use kvs_lesson::workbench::{Bench, Picture, TaskReply, WorkerTask};
 use web_sys::Element;
 use yew::prelude::*;
@@ -41,6 +41,7 @@ pub enum ToolMsg {
     MakeMove(LatticeMove),
     /// Takes back all moves in the lattice figure.
     ResetLattice,
+    ShowLattice(LatticePicture),
     TypingPaused,
     WorkerReport(JobReport),
 }
@@ -120,6 +121,11 @@ impl CodeTools {
                     session.replace(Vec::new());
                 }
             }
+            ToolMsg::ShowLattice(picture) => {
+                if let Some(session) = bench.session_mut() {
+                    session.show_picture(picture);
+                }
+            }
             ToolMsg::TypingPaused => self.check(bench),
             ToolMsg::WorkerReport(report) => self.handle_report(report, bench),
         }
@@ -132,7 +138,7 @@ impl CodeTools {
                 self.picture = Some(picture);
                 self.is_picture_new = true;
             }
-            JobReport::Workbench(TaskReply::Solved(None)) => {
+            JobReport::Workbench(TaskReply::Solved(None, _)) => {
                 self.notice = Some("The search finds no such run with this code.".into());
             }
             JobReport::Workbench(reply) => bench.receive(reply),

@@ -102,11 +102,8 @@ impl Workshop {
 
     fn run_pane(&self) -> Html {
         if let Some(session) = self.bench.session() {
-            // A lattice in the Workshop has no list of checks and no hint buttons, unlike one in an exercise.
             let banner = Banner::for_untested_lattice(&self.bench);
-            return self
-                .tools
-                .lattice_figure(&banner, session, &[], &self.clients, Vec::new());
+            return self.tools.lattice_figure(&banner, session, &self.clients);
         }
 
         match self.tab {

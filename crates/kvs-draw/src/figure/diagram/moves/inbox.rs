@@ -14,7 +14,9 @@ use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, fitted, te
 use crate::figure::diagram::events::TracedFlight;
 use crate::figure::diagram::grid::{Grid, HALF_STRIP};
 use crate::figure::diagram::words::up_to_first_detail;
-use crate::figure::look::{BOLD, BUTTON, DOTTED, Look, MUTED, NOW, OUTLINE, PLAIN, SMALL, STROKE, THICK, TRAY};
+use crate::figure::look::{
+    BARE, BLANK, BOLD, BUTTON, DOTTED, Look, MUTED, NOW, OUTLINE, PLAIN, SMALL, SOLID, STROKE, STRONG, THICK,
+};
 use crate::figure::{Offer, RunView, WaitingMessage};
 use crate::floor_to_usize;
 use crate::geometry::{Area, Point, point};
@@ -23,10 +25,9 @@ use crate::text::wrapped;
 /// The width of an inbox at the end of a horizontal line.
 pub(super) const WIDTH: f64 = 184.0;
 pub(super) const TITLE_HEIGHT: f64 = 24.0;
-const INBOX_CORNER_RADIUS: f64 = 10.0;
 
 /// The height of a clickable message or a button in a wide figure.
-pub(super) const MOUSE_TARGET_HEIGHT: f64 = 32.0;
+pub(super) const MOUSE_TARGET_HEIGHT: f64 = 34.0;
 /// The height of a clickable message or a button in a narrow figure, which is likely to be on a touch screen.
 pub(super) const TOUCH_TARGET_HEIGHT: f64 = 40.0;
 const BUTTON_CORNER_RADIUS: f64 = 8.0;
@@ -136,6 +137,13 @@ struct MessageChip<'a> {
     area: Area,
 }
 
+impl MessageChip<'_> {
+    /// Returns the color of the words and signs on the chip.
+    fn ink(&self) -> Look {
+        if self.message.is_ignored { MUTED } else { BLANK }
+    }
+}
+
 /// The inboxes and buttons at the ends of the lines.
 pub(super) struct Inboxes<'a> {
     pub(super) run: RunView<'a>,
@@ -160,11 +168,19 @@ impl Inboxes<'_> {
         }
     }
 
-    fn draw_inbox(&self, canvas: &mut Canvas, node: NodeId, area: Area) {
+    fn draw_inbox(&self, canvas: &mut Canvas, node: NodeId, mut area: Area) {
         let chip_pitch = self.target_height() + GAP;
         let page_size = floor_to_usize((area.height() - TITLE_HEIGHT) / chip_pitch).max(1);
         let page = self.controls.page(node, page_size);
-        canvas.rounded(TRAY, area, INBOX_CORNER_RADIUS);
+        if page.messages.is_empty() {
+            return;
+        }
+        if !self.grid.runs_down() {
+            // The first message sits on its receiver's line, as far as the others leave room for that.
+            let on_line = area.middle().y - TITLE_HEIGHT - self.target_height() / 2.0;
+            let lowest = area.bottom - TITLE_HEIGHT - page_size as f64 * chip_pitch;
+            area.top = area.top.max(on_line.min(lowest));
+        }
         self.draw_inbox_title(canvas, node, &page, area);
 
         for (slot, (index, message)) in page.messages.into_iter().enumerate() {
@@ -200,12 +216,7 @@ impl Inboxes<'_> {
 
         // An inbox below a vertical line is too narrow for both its owner's name and the link to more messages.
         if page.others == 0 || !self.grid.runs_down() {
-            canvas.text(
-                SMALL + MUTED,
-                point(inbox.left + 2.0 * MARGIN, y),
-                START,
-                &format!("to {name}"),
-            );
+            canvas.text(MUTED, point(inbox.left + 2.0 * MARGIN, y), START, &format!("to {name}"));
         }
         if page.others > 0 {
             canvas.text(
@@ -260,7 +271,8 @@ impl Inboxes<'_> {
         if self.controls.is_hinted(message) {
             canvas.hint_at(area, CHIP_CORNER_RADIUS);
         }
-        canvas.rounded(OUTLINE + hue, area, CHIP_CORNER_RADIUS);
+        let form = if message.is_ignored { OUTLINE } else { SOLID };
+        canvas.rounded(form + hue, area, CHIP_CORNER_RADIUS);
 
         let has_exchange = !self.controls.is_locked && message.is_answered && area.width() > WIDTH_WITH_EXCHANGE_MIN;
         let body = if has_exchange {
@@ -291,7 +303,7 @@ impl Inboxes<'_> {
                 left: body.right,
                 ..area
             };
-            draw_exchange_icon(canvas, exchange, hue);
+            draw_exchange_icon(canvas, exchange, chip.ink());
             canvas.button(
                 exchange,
                 format!("{name}, and bring the answer back"),
@@ -310,7 +322,13 @@ impl Inboxes<'_> {
         let brief = chip.flight.message.label().brief();
         let choices = [message.label.as_str(), &brief, up_to_first_detail(&brief)];
         let title = first_that_fits(BOLD, room, &choices, &message.name.kind);
-        canvas.text(BOLD + chip.hue, point(x, y - CHIP_LINE_OFFSET), START, &title);
+        let ink = BARE + chip.ink();
+        let font = if text_width(STRONG, &title) <= room {
+            STRONG
+        } else {
+            BOLD
+        };
+        canvas.text(font + ink, point(x, y - CHIP_LINE_OFFSET), START, &title);
 
         let from = self.run.name(message.name.from);
         let term = term_suffix(message);
@@ -324,7 +342,12 @@ impl Inboxes<'_> {
             &format!("{from}{number}"),
         ];
         let sender = first_that_fits(SMALL, room, &choices, from);
-        canvas.text(SMALL + MUTED, point(x, y + CHIP_LINE_OFFSET), START, &sender);
+        let font = if text_width(PLAIN, &sender) <= room {
+            PLAIN
+        } else {
+            SMALL
+        };
+        canvas.text(font + ink, point(x, y + CHIP_LINE_OFFSET), START, &sender);
     }
 
     /// Draws a server's buttons, dividing `area` evenly among them.
@@ -381,13 +404,13 @@ fn first_that_fits(look: Look, room: f64, choices: &[&str], fallback: &str) -> S
 }
 
 /// Draws two opposite arrows, and a divider on their left.
-fn draw_exchange_icon(canvas: &mut Canvas, area: Area, hue: Hue) {
+fn draw_exchange_icon(canvas: &mut Canvas, area: Area, ink: Look) {
     let divider = [point(area.left, area.top + GAP), point(area.left, area.bottom - GAP)];
-    canvas.line(STROKE + DOTTED + hue, &divider);
+    canvas.line(STROKE + ink, &divider);
     for direction in [1.0, -1.0] {
         let center = area.middle() - point(0.0, direction * MARGIN);
         let half_arrow = point(direction * EXCHANGE_WIDTH / 4.0, 0.0);
-        canvas.arrow(hue.look(), center - half_arrow, center + half_arrow, 0.0);
+        canvas.arrow(ink, center - half_arrow, center + half_arrow, 0.0);
     }
 }
 
@@ -406,7 +429,7 @@ fn draw_wrapped_text(canvas: &mut Canvas, center: Point, width: f64, text: &str)
     }
 }
 
-/// The areas of the inbox, the card and the buttons at the end of a node's line. They are all empty in the debugger.
+/// The areas of the inbox, the card and the buttons at the ends of a node's line. They are all empty in the debugger.
 #[derive(Default)]
 pub(super) struct LineEnd {
     pub(super) inbox: Area,

@@ -1,6 +1,6 @@
 //! Divides a diagram of moves among its lines, inboxes and cards.
 //!
-//! Each node's line ends in an inbox of waiting messages, followed by a card with the server's state and buttons. The
+//! A card with a server's state and buttons heads its line, which ends in an inbox of waiting messages. The
 //! lines are horizontal in a wide figure, and vertical in a narrow one. The debugger has no inboxes and draws its cards
 //! separately, so its lines fill the figure. All lengths are in pixels.
 
@@ -30,10 +30,10 @@ const CARD_PADDING: f64 = 6.0;
 const CARD_MARGIN: f64 = 2.0;
 
 /// In a figure narrower than this, the lines are vertical.
-const HORIZONTAL_WIDTH_MIN: f64 = 700.0;
+const HORIZONTAL_WIDTH_MIN: f64 = 660.0;
 const HORIZONTAL_PITCH_MIN: f64 = 76.0;
-/// The gap between a horizontal line and the inbox or card at its end.
-const HORIZONTAL_END_GAP: f64 = 5.0 * MARGIN;
+/// The gap between a horizontal line and the inbox at its end.
+const HORIZONTAL_END_GAP: f64 = 3.0 * MARGIN;
 /// A figure wider than this has room for cards of [`WIDE_CARD_WIDTH`].
 const WIDE_FIGURE_WIDTH: f64 = 1.3 * HORIZONTAL_WIDTH_MIN;
 const WIDE_CARD_WIDTH: f64 = 1.15 * cards::WIDTH;
@@ -42,12 +42,12 @@ const WIDE_CARD_WIDTH: f64 = 1.15 * cards::WIDTH;
 const LINES_WITH_BUTTONS_BELOW_MAX: usize = 3;
 const BUTTON_COLUMN_WIDTH: f64 = 72.0;
 
-/// Vertical lines reach down at least this far, even if the figure then exceeds the available height.
-const VERTICAL_END_MIN: f64 = 110.0;
-/// The share of the figure's height that a card below a vertical line should keep to, without its buttons.
+/// Vertical lines are at least this long, even if the figure then exceeds the available height.
+const VERTICAL_LENGTH_MIN: f64 = 90.0;
+/// The share of the figure's height that a card above a vertical line should keep to, without its buttons.
 const VERTICAL_CARD_SHARE: f64 = 0.22;
 /// The gap between a vertical line and the inbox at its end.
-const VERTICAL_END_GAP: f64 = 3.0 * MARGIN;
+const VERTICAL_END_GAP: f64 = MARGIN;
 /// The number of messages that fit into the inbox below a vertical line.
 const VERTICAL_INBOX_SLOTS: f64 = 2.0;
 /// An exported file doesn't have to fit on a screen, so its vertical lines are stretched by this factor.
@@ -87,7 +87,7 @@ impl LineEnds {
 }
 
 impl ButtonPlacement {
-    /// Returns the area for the buttons in a card at the end of a horizontal line.
+    /// Returns the area for the buttons in a card at the head of a horizontal line.
     fn area_in(self, card: Area, fields_width: f64) -> Area {
         let inner = card.shrunk(CARD_PADDING);
         match self {
@@ -193,16 +193,23 @@ impl Planner<'_> {
         let pitch = room.max(HORIZONTAL_PITCH_MIN).max(card_size.y + MARGIN);
         let first_line = HEADER_HEIGHT + pitch / 2.0;
 
-        // Place the card and the inbox from right to left. The lines get the remaining width.
-        let card_middle = point(width - CARD_MARGIN - card_size.x / 2.0, first_line);
-        let card = Area::around(card_middle, card_size.x, card_size.y);
-        let inbox_middle = point(card.left - MARGIN - inbox::WIDTH / 2.0, first_line);
-        let inbox = Area::around(inbox_middle, inbox::WIDTH, pitch - MARGIN);
-        let leftmost = if self.moves.controls.is_some() { inbox } else { card };
-
+        let card = Area::around(
+            point(CARD_MARGIN + card_size.x / 2.0, first_line),
+            card_size.x,
+            card_size.y,
+        );
+        let inbox = Area::around(
+            point(width - inbox::WIDTH / 2.0, first_line),
+            inbox::WIDTH,
+            pitch - MARGIN,
+        );
         let lines = Extent {
-            start: names_width(run, &contents.nodes),
-            end: leftmost.left - HORIZONTAL_END_GAP,
+            start: card.right + MARGIN,
+            end: if self.moves.controls.is_some() {
+                inbox.left - HORIZONTAL_END_GAP
+            } else {
+                width - MARGIN
+            },
         };
         let height = HEADER_HEIGHT + pitch * self.line_count() + FOOTER_HEIGHT;
         MoveLayout {
@@ -231,26 +238,28 @@ impl Planner<'_> {
         let inbox_height = if self.moves.controls.is_some() {
             inbox::TITLE_HEIGHT + VERTICAL_INBOX_SLOTS * (TOUCH_TARGET_HEIGHT + inbox::GAP) + 1.0
         } else {
-            0.0
+            // The last labels reach beyond the lines.
+            LINE
         };
-        let height_below_lines = VERTICAL_END_GAP + inbox_height + MARGIN + card_height + CARD_MARGIN;
+        let height_below_lines = VERTICAL_END_GAP + inbox_height;
 
+        let card = Area::from_corner(point(MARGIN / 2.0, CARD_MARGIN), card_room.x, card_height);
+        let start = card.bottom + MARGIN;
         let preferred_end = if run.options.mode.is_file() {
-            HEADER_HEIGHT + FILE_STRETCH * self.columns.length() + VERTICAL_SPACING
+            start + FILE_STRETCH * self.columns.length() + VERTICAL_SPACING
         } else {
             run.options.height - height_below_lines
         };
         let lines = Extent {
-            start: HEADER_HEIGHT,
-            end: preferred_end.max(VERTICAL_END_MIN),
+            start,
+            end: preferred_end.max(start + VERTICAL_LENGTH_MIN),
         };
 
         let inbox = Area::from_corner(
-            point(MARGIN / 2.0, lines.end + VERTICAL_END_GAP),
+            point(card.left, lines.end + VERTICAL_END_GAP),
             card_room.x,
             inbox_height,
         );
-        let card = Area::from_corner(point(inbox.left, inbox.bottom + MARGIN), card_room.x, card_height);
         let buttons = Area {
             top: card.bottom - buttons_height,
             ..card.shrunk(MARGIN)
@@ -304,7 +313,7 @@ impl Planner<'_> {
         } else {
             lines.end
         };
-        // Labels don't reach past the current moment, because the inboxes and cards are drawn there.
+        // Labels don't reach past the current moment, because the inboxes are drawn there.
         let label_limit = if axis.runs_down {
             point(self.width, now_along)
         } else {

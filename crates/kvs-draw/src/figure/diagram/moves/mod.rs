@@ -64,9 +64,9 @@ pub(super) fn draw(
         bars: &contents.events.bars,
     };
     let ruler = Ruler::new(&grid, moves, canvas.width);
-    grid.draw_lines(run, canvas);
+    grid.draw_lines(run, canvas, !cards.is_empty());
     bars.describe(canvas);
-    ruler.draw(canvas, run.options.mode);
+    ruler.draw(canvas);
     cards.draw(canvas, &|server| line_ends.of(&grid, server).card);
     if let Some(controls) = &moves.controls {
         let inboxes = Inboxes {

@@ -1,30 +1,24 @@
 //! The ruler along the edge of a [diagram of moves](super).
 //!
-//! It numbers the reader's moves, and separates them from the moves that set up the puzzle. It also has a slider that
-//! marks the current moment, and that the reader can drag to go back. All lengths are in pixels.
+//! It numbers the reader's moves, and separates them from the moves that set up the puzzle. All lengths are in pixels.
 
 use kvs_player::Stamp;
 
 use super::MoveOptions;
 use super::layout::FOOTER_HEIGHT;
-use crate::figure::DisplayMode;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, Spot, spot};
 use crate::figure::diagram::grid::Grid;
-use crate::figure::look::{DASHED, Look, MUTED, RULE, SMALL, SOLID, STROKE};
-use crate::geometry::Area;
+use crate::figure::look::{DASHED, Look, MUTED, RULE, SMALL, STROKE};
 
-const HANDLE_RADIUS: f64 = 8.0;
-/// The distance between the slider's handle and the right edge of the figure, if time runs down.
-const HANDLE_MARGIN: f64 = 2.0;
-/// The width of the invisible area in which the reader can grab the handle.
-const GRIP_WIDTH: f64 = 40.0;
+/// Half the thickness of the ruler.
+const HALF_WIDTH: f64 = 8.0;
 const TEXT_LOOK: Look = SMALL.and(MUTED);
 
 pub(super) struct Ruler<'a> {
     grid: &'a Grid,
     moves: &'a MoveOptions,
     moves_made: usize,
-    /// The position of the slider's handle across the axis: at the bottom, or on the right if time runs down.
+    /// The position of the ruler's middle across the axis: at the bottom, or on the right if time runs down.
     track: f64,
 }
 
@@ -35,7 +29,7 @@ impl<'a> Ruler<'a> {
             moves,
             moves_made: moves.instants.partition_point(|instant| *instant <= grid.now.time),
             track: if grid.runs_down() {
-                width - HANDLE_RADIUS - HANDLE_MARGIN
+                width - HALF_WIDTH
             } else {
                 grid.height - FOOTER_HEIGHT / 2.0
             },
@@ -44,37 +38,14 @@ impl<'a> Ruler<'a> {
 
     /// Returns the position across the axis at which the diagram ends, and the ruler begins.
     pub(super) fn edge(&self) -> f64 {
-        self.track - HANDLE_RADIUS
+        self.track - HALF_WIDTH
     }
 
-    pub(super) fn draw(&self, canvas: &mut Canvas, mode: DisplayMode<'_>) {
-        let has_slider = matches!(mode, DisplayMode::Screen);
-        if has_slider {
-            self.draw_slider(canvas);
-        }
+    pub(super) fn draw(&self, canvas: &mut Canvas) {
         self.number_moves(canvas);
         if self.moves_made >= self.moves.setup_moves {
             self.draw_setup_border(canvas);
         }
-
-        // Place the "drag to go back" hint last, so that it only appears if the move numbers leave room for it.
-        if has_slider && !self.grid.runs_down() {
-            let beside_handle = spot(self.grid.now_along - 2.0 * HANDLE_RADIUS, self.track, END);
-            canvas.label(TEXT_LOOK, "drag to go back", &[beside_handle]);
-        }
-    }
-
-    /// Draws a line across the diagram at the current moment, with the slider's handle at its end.
-    fn draw_slider(&self, canvas: &mut Canvas) {
-        let handle = self.grid.point_at(self.grid.now_along, self.track);
-        canvas.line(STROKE, &[self.grid.point_at(self.grid.now_along, MARGIN), handle]);
-        canvas.dot(SOLID, handle, HANDLE_RADIUS);
-        canvas.reserve_area(Area::around(handle, 2.0 * HANDLE_RADIUS, 2.0 * HANDLE_RADIUS));
-        canvas.slider(
-            Area::around(handle, GRIP_WIDTH, FOOTER_HEIGHT),
-            self.moves_made,
-            self.moves.instants.len(),
-        );
     }
 
     fn number_moves(&self, canvas: &mut Canvas) {

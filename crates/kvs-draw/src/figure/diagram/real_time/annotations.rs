@@ -100,7 +100,7 @@ pub(super) fn draw_marks(run: RunView<'_>, grid: &Grid, canvas: &mut Canvas, mar
     let is_in_scene = |event: &&MarkEvent| run.options.setup_end <= event.at.time && event.at <= grid.now;
     for &MarkEvent { at, node, mark } in marks.iter().filter(is_in_scene) {
         // A scene that picks its own fields or notes may disable rules that its text doesn't mention.
-        let is_curated = !run.options.card_fields.is_empty() || !run.options.notes.is_empty();
+        let is_curated = !run.options.cards.fields.is_empty() || !run.options.notes.is_empty();
         if is_curated && run.config.rule_of(mark).is_some() {
             continue;
         }

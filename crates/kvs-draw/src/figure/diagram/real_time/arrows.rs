@@ -60,7 +60,7 @@ impl<'a> Traffic<'a> {
         let is_lost = flight.loss.is_some();
         let same_sender = self.messages.iter().filter(|(other, _)| other.from == flight.from);
         let mut earlier_requests = same_sender.filter_map(|(other, _)| other.message.as_request());
-        if self.is_in_setup(flight) || (self.run.hides_no_ops() && pill_of(message).is_no_op) {
+        if self.is_in_setup(flight) {
             return None;
         }
         if flight.is_duplicate {

@@ -118,8 +118,14 @@ impl FaultShading<'_> {
             (along.end - inset, END),
             (along.start + inset + LINE, START),
         ];
+        // A fault that has just begun would have its label below the end of the figure.
+        let along_max = if grid.runs_down() {
+            grid.label_limit.y - LINE / 2.0
+        } else {
+            f64::MAX
+        };
         places.map(|(along, anchor)| Spot {
-            at: grid.point_at(along, across),
+            at: grid.point_at(along.min(along_max), across),
             anchor: if grid.runs_down() { MIDDLE } else { anchor },
         })
     }

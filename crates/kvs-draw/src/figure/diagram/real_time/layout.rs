@@ -1,7 +1,7 @@
 //! Places the nodes' lines, the servers' [`cards`] and the time [`Axis`] of a space-time diagram in real time.
 //!
 //! Horizontal lines share the available height. In a narrow figure, the lines are vertical, and as long as their labels
-//! need. If the author has chosen fields for the cards, they stand at the ends of the servers' lines. All lengths are
+//! need. If the author has chosen fields for the cards, they stand at the heads of the servers' lines. All lengths are
 //! in pixels.
 
 use kvs_player::Stamp;
@@ -34,7 +34,7 @@ const CARD_HEIGHT: f64 = 92.0;
 
 /// With less room for each line, time runs to the right even in a narrow figure.
 const VERTICAL_PITCH_MIN: f64 = 48.0;
-/// The least distance between vertical lines that have cards below them.
+/// The least distance between vertical lines that have cards above them.
 const VERTICAL_PITCH_WITH_CARDS_MIN: f64 = 70.0;
 /// The room for the times to the left of vertical lines.
 const TIME_GUTTER: f64 = 22.0;
@@ -112,14 +112,14 @@ impl Planner<'_> {
         let pitch = pitch.max(cards.height() + MARGIN);
         let height = above + pitch * gaps + below;
 
-        let cards_width = if cards.is_empty() {
-            0.0
+        let start = if cards.is_empty() {
+            names_width(run, &contents.nodes)
         } else {
             cards::WIDTH + 2.0 * MARGIN
         };
         let lines = Extent {
-            start: names_width(run, &contents.nodes),
-            end: width - MARGIN - cards_width,
+            start,
+            end: width - MARGIN,
         };
         let extent = Extent {
             end: lines.end - 2.0 * MARGIN,
@@ -139,7 +139,7 @@ impl Planner<'_> {
             },
             card_areas: CardAreas {
                 size: point(cards::WIDTH, cards.height()),
-                along: width - 1.0 - cards::WIDTH / 2.0,
+                along: 1.0 + cards::WIDTH / 2.0,
             },
             cards,
         }
@@ -155,10 +155,10 @@ impl Planner<'_> {
             0.0
         };
         let tail = VERTICAL_INSET + verdict_height;
-        let below_lines = cards.height() + MARGIN;
+        let head = HEADER_HEIGHT.max(cards.height() + MARGIN);
 
-        let start = HEADER_HEIGHT + VERTICAL_INSET;
-        let available = (run.options.height - start - tail - below_lines).max(VERTICAL_INSET);
+        let start = head + VERTICAL_INSET;
+        let available = (run.options.height - start - tail - MARGIN).max(VERTICAL_INSET);
         let is_file = run.options.mode.is_file();
         let spacing = self.spacing(if is_file { VERTICAL_LENGTH_MAX } else { available });
         let needed = spacing.length_needed().min(VERTICAL_LENGTH_MAX);
@@ -171,7 +171,7 @@ impl Planner<'_> {
         let end = start + length;
         let axis = self.axis(spacing, Extent { start, end });
         let lines = Extent {
-            start: HEADER_HEIGHT,
+            start: head,
             end: end + tail,
         };
         RealTimeLayout {
@@ -183,11 +183,11 @@ impl Planner<'_> {
                 first_line: TIME_GUTTER + pitch / 2.0,
                 pitch,
                 label_limit: point(self.width, lines.end),
-                height: lines.end + below_lines,
+                height: lines.end + MARGIN,
             },
             card_areas: CardAreas {
                 size: point(card_width, cards.height()),
-                along: lines.end + 1.0 + cards.height() / 2.0,
+                along: 1.0 + cards.height() / 2.0,
             },
             cards,
         }
@@ -197,7 +197,7 @@ impl Planner<'_> {
     fn cards(&self, width: f64, has_room: bool) -> Cards {
         let options = self.run.options;
         // The lines themselves show the values.
-        let has_fields = options.card_fields.iter().any(|field| field != "values");
+        let has_fields = options.cards.fields.iter().any(|field| field != "values");
         // The debugger draws the cards as a separate figure.
         if !has_room || !has_fields || options.has_stage || options.mode.is_debugger() {
             return Cards::default();

@@ -47,7 +47,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, states: &[RecordedStat
     // While the run plays, the diagram is redrawn all the time. With many arrows, that is much faster if they are
     // merged into a few paths, although the reader can't click on them then.
     canvas.joins_paths = selection.is_crowded && run.player.is_playing();
-    grid.draw_lines(run, canvas);
+    grid.draw_lines(run, canvas, !cards.is_empty());
     bars.describe(canvas);
     cards.draw(canvas, &|server| card_areas.of(&grid, server));
     for band in &contents.bands {

@@ -12,7 +12,7 @@ use yew::prelude::*;
 
 use super::{LiveCluster, LiveClusterProps, Msg};
 use crate::ui::gesture::{Gesture, PRIMARY_BUTTON, key_on_stage, part_of};
-use crate::ui::panels::board::{diagram_button, is_on_handle, target};
+use crate::ui::panels::board::{diagram_button, target};
 use crate::ui::panels::workbench::banner::{Banner, BannerKind};
 use crate::ui::panels::workbench::widgets::{button, caption};
 use crate::ui::pointer::position_in;
@@ -156,27 +156,9 @@ impl LiveCluster {
             Some(Msg::KeyboardAction(action))
         });
 
-        // The reader moves through time by dragging a handle. The SVG captures the pointer during the drag.
-        let onpointerdown = |event: PointerEvent| {
-            if is_on_handle(&event)
-                && let Some(picture) = enclosing_svg(&event)
-            {
-                // Capturing only fails if the pointer has already been released, and then there is no drag.
-                let _ = picture.set_pointer_capture(event.pointer_id());
-            }
-        };
-        let onpointermove = link.batch_callback(|event: PointerEvent| {
-            let picture = enclosing_svg(&event)?;
-            if !picture.has_pointer_capture(event.pointer_id()) {
-                return None;
-            }
-            let (x, y) = pixel_in(&picture, &event)?;
-            Some(Msg::Action(LiveAction::Point(x, y)))
-        });
-
         html! {
-            <div key="board" class="board" data-testid="board" ref={self.canvas.node.clone()} {onclick} {onkeydown}
-                {onpointerdown} {onpointermove}></div>
+            <div key="board" class="board" data-testid="board" ref={self.canvas.node.clone()} role="group"
+                aria-label="Diagram" tabindex="0" {onclick} {onkeydown}></div>
         }
     }
 
@@ -194,7 +176,12 @@ impl LiveCluster {
 
         html! {
             <footer>
-                if mode == LiveMode::Stage { { self.time_controls(ctx) } }
+                if mode == LiveMode::Stage {
+                    { self.time_controls(ctx) }
+                } else {
+                    { button("Back", "step-back", Some(on_click(ctx, LiveAction::Step(-1)))) }
+                    { button("Next", "step", Some(on_click(ctx, LiveAction::Step(1)))) }
+                }
                 { button("Undo", "scene-undo", Some(on_click(ctx, LiveAction::Undo))) }
                 { button("Restart", "scene-again", Some(on_click(ctx, LiveAction::Restart))) }
                 if can_explain { { button("Step through it", "explain", Some(on_click(ctx, LiveAction::Explain))) } }
@@ -247,10 +234,6 @@ fn key_action(event: &KeyboardEvent) -> Option<LiveAction> {
 
 fn on_click(ctx: &Context<LiveCluster>, action: LiveAction) -> Callback<MouseEvent> {
     ctx.link().callback(move |_| Msg::Action(action.clone()))
-}
-
-fn enclosing_svg(event: &Event) -> Option<Element> {
-    target(event)?.closest("svg").ok()?
 }
 
 #[expect(clippy::cast_possible_truncation, reason = "whole pixels are precise enough")]

@@ -1,0 +1,115 @@
+//! The words of a scene that plays on the clock: its captions, questions and tasks.
+
+use kvs_explain::Topic;
+use kvs_player::Player;
+
+use super::{Mood, SceneWords, YOUR_TURN};
+use crate::emphasis::without_markup;
+use crate::playthrough::{Feedback, Playthrough, Success, TextAbove, TextBelow, foreseeable_texts};
+use crate::scene::{Question, Scene};
+
+impl SceneWords {
+    /// Returns the words for the current moment of a scene that is neither a puzzle nor a game.
+    pub fn of_story(playthrough: &Playthrough, player: &Player) -> Self {
+        let scene = playthrough.scene();
+        let mut words = arrange(scene, playthrough.text_above(), playthrough.text_below());
+        if let Some(hint) = playthrough.shown_hint(player) {
+            return words.with_feedback(Mood::Hint, "Hint", &hint);
+        }
+        if playthrough.tells_round(player) {
+            words.tell_round(player);
+        } else if scene.header.shows_path && words.note.is_empty() && player.round().is_none() {
+            words.note = player.narration().map(|ending| ending.to_string()).unwrap_or_default();
+        }
+        words
+    }
+
+    /// Lets the caption of the current round take the place of the author's words. The label keeps their headline, or
+    /// else the reader's next step.
+    fn tell_round(&mut self, player: &Player) {
+        let Some(narration) = player.narration() else { return };
+        if self.mood == Mood::OnTrack {
+            self.label = format!("{} {}", self.label, self.reason);
+        } else {
+            self.mood = Mood::Plain;
+            self.label = without_markup(&self.headline);
+        }
+        self.reason = narration.about(&[Topic::Cause]);
+        self.headline = narration.headline;
+        self.note.clear();
+        self.conclusion.clear();
+    }
+}
+
+pub(super) fn all_words(scene: &Scene) -> Vec<SceneWords> {
+    let texts = foreseeable_texts(scene).into_iter();
+    texts.map(|(above, below)| arrange(scene, above, below)).collect()
+}
+
+fn arrange(scene: &Scene, above: TextAbove<'_>, below: TextBelow<'_>) -> SceneWords {
+    let mut words = match (above.task, below.done) {
+        (Some(task), Some((success, done))) => SceneWords::of_success(task, done, success == Success::Reader),
+        _ => opening(scene, above),
+    };
+    match below.feedback {
+        Some(Feedback::NextStep(step)) => {
+            words = words.with_feedback(Mood::OnTrack, "✓ Good.", &format!("Now {step}."));
+        }
+        Some(Feedback::Miss(miss)) if below.was_won => {
+            words = words.with_feedback(Mood::Missed, "That setting changes the outcome.", miss);
+        }
+        Some(Feedback::Miss(miss)) => words = words.with_feedback(Mood::Missed, "Not yet.", miss),
+        None => {}
+    }
+
+    match (below.question, below.chosen) {
+        (Some(question), Some(chosen)) if below.shows_explanations => words = explanation(question, chosen),
+        (Some(question), chosen) => {
+            if below.done.is_some() {
+                words.note.clone_from(&question.text);
+            }
+            words.answers = question.answers.iter().map(|answer| answer.text.clone()).collect();
+            words.chosen = chosen;
+        }
+        (None, _) => {}
+    }
+    words.conclusion = below.conclusion.unwrap_or_default().into();
+    words
+}
+
+/// Returns the words with which a passage begins.
+fn opening(scene: &Scene, above: TextAbove<'_>) -> SceneWords {
+    let part = match (above.is_second_part, above.is_other_ending) {
+        (false, _) => None,
+        (true, false) => Some("With the fix"),
+        (true, true) => Some("Another ending"),
+    };
+    let caption = above.caption.unwrap_or_default();
+    let Some(prompt) = above.task.or(above.question) else {
+        let title = scene.header.title.as_deref().filter(|title| *title != caption);
+        return SceneWords::of_caption(part.or(title).unwrap_or_default(), caption);
+    };
+
+    let mut words = SceneWords::of_task(prompt);
+    words.reason = format!("{caption} {}", words.reason).trim().into();
+    if let Some(part) = part {
+        words.label = format!("{part}. {YOUR_TURN}");
+    }
+    words
+}
+
+/// Explains the right answer, after the reader's own if that is wrong.
+fn explanation(question: &Question, chosen: usize) -> SceneWords {
+    let answer = &question.answers[chosen];
+    let said = without_markup(&answer.text);
+    let words = SceneWords::of_task(&question.text);
+    if answer.is_right {
+        return words.with_feedback(Mood::Right, &format!("✓ Right: {said}"), &answer.why);
+    }
+
+    let mut words = words.with_feedback(Mood::Wrong, &format!("✕ You said: {said}"), &answer.why);
+    if let Some(right) = question.answers.iter().find(|answer| answer.is_right) {
+        words.note = format!("✓ The answer: {} — {}", right.text, right.why);
+    }
+    words
+}
