@@ -57,7 +57,7 @@ impl Arguments {
             scenes.extend(found);
         }
 
-        let SceneFindings { mistakes, unchecked } = self.checks.findings(&scenes, library);
+        let SceneFindings { mistakes, unchecked } = self.checks.findings(&scenes, &library.with_plain_names());
         match format {
             OutputFormat::Json => {
                 let object = json!({ "scenes": scenes.len(), "mistakes": mistakes, "unchecked": unchecked });

@@ -85,7 +85,7 @@ fn a_result_is_that_of_the_readers_run() {
 fn a_result_for_a_value_that_no_setting_offers_is_refused() {
     let mistake = check_scene(&MERGE.replace("if values=lww", "if values=lw")).unwrap_err();
 
-    assert!(mistake.contains("`values=lw`, but no `setting` offers"), "{mistake}");
+    assert!(mistake.contains("a value that the `setting` offers"), "{mistake}");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use super::{NEEDS_NEW_VERSION, SCHEDULES, parse, sample};
 use crate::assert_contains;
 
 /// The samples of the lines that version 2 has added.
-const ADDITIONS: [&str; 2] = ["choices", "lattice"];
+const ADDITIONS: [&str; 3] = ["choices", "lattice", "timeout"];
 
 /// Returns the path of each sample, without its extension.
 fn sample_paths() -> Vec<String> {

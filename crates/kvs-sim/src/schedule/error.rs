@@ -122,9 +122,6 @@ pub enum ParseProblem {
     /// A `set` line was found outside the solution of a task, or with a value that no `setting` offers to the reader.
     #[error("`set` must be in the solution of a task, and choose a value that a `setting` offers")]
     StraySet,
-    /// A `done` line depends on a setting that the reader can't make.
-    #[error("a `done` below this line depends on `{0}`, but no `setting` offers that value")]
-    StrayCondition(String),
     /// The scene has too many settings and sliders.
     #[error("a scene can have at most two `setting` or `dial` lines in total")]
     TooManyControls,

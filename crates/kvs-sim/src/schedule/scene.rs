@@ -104,6 +104,14 @@ impl SceneHeader {
         self.figure_place == FigurePlace::Alone
     }
 
+    /// Returns the control with which the reader changes an option.
+    pub(super) fn setting(&self, option: &str) -> Option<&OptionControl> {
+        self.controls.iter().find_map(|control| match control {
+            Control::Setting(setting) if setting.option == option => Some(setting),
+            _ => None,
+        })
+    }
+
     /// Returns the part of the listing that the reader writes.
     pub fn hole(&self) -> Option<&Hole> {
         self.listing.as_ref()?.hole.as_ref()
@@ -290,7 +298,7 @@ pub struct OptionControl {
     pub values: Vec<String>,
     /// The values that the author has labeled, each with its label.
     pub labels: Vec<(String, String)>,
-    /// Whether the values are consecutive numbers, in which case the control is drawn as a slider.
+    /// Whether the values are evenly spaced numbers, in which case the control is drawn as a slider.
     pub is_range: bool,
 }
 

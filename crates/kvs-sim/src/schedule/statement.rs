@@ -43,6 +43,8 @@ pub enum Statement {
     Leave(Vec<NodeId>),
     /// Runs until the store has a leader, and then applies a fault to that server.
     AtLeader(ServerFault),
+    /// Fires a server's failure detector until it suspects another server.
+    Timeout(NodeId),
     /// Sets options, given as names and values, on some links, or on all links if `links` is `None`.
     Links {
         links: Option<Links>,

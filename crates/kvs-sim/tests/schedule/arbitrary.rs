@@ -175,7 +175,7 @@ fn network_statement(config: &ClusterConfig) -> impl Strategy<Value = Statement>
         (
             proptest::sample::select(&FATES[..]),
             pattern(nodes, kinds.clone()),
-            proptest::option::of("[a-z =\"]{0,8}"),
+            proptest::option::of("[a-z][a-z =\"]{0,7}"),
             proptest::option::of(1..u32::MAX)
         )
             .prop_map(|(fate, pattern, contents, number)| Statement::Message {
@@ -204,6 +204,7 @@ fn node_statement(config: &ClusterConfig) -> impl Strategy<Value = Statement> + 
     prop_oneof![
         server(config).prop_map(Input::Crash).prop_map(Statement::Act),
         server(config).prop_map(Input::Restart).prop_map(Statement::Act),
+        server(config).prop_map(Statement::Timeout),
         server(config).prop_map(Input::Wipe).prop_map(Statement::Act),
         (server(config), any::<u32>()).prop_map(|(node, byte)| Statement::Act(Input::FlipBit { node, byte })),
         (

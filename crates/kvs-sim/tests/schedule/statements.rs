@@ -228,3 +228,62 @@ fn a_choice_by_contents_without_any_match_lists_the_other_messages() {
 
     assert!(failure.contains("Request C1->S1"), "{failure}");
 }
+
+#[test]
+fn one_timeout_starts_an_election_although_a_heartbeat_has_just_arrived() {
+    holds(
+        r#"zoo linearizable i-am-leader-check=60s
+        run 1s
+        crash L1
+        timeout L2
+        run 500ms
+        expect mark "wins the election" L2"#,
+    );
+}
+
+#[test]
+fn timeout_of_a_server_without_a_failure_detector_is_an_error() {
+    let schedule = parse_schedule("zoo local\ntimeout S1");
+
+    let failure = schedule.unwrap().run(&mut ()).failure.unwrap().to_string();
+
+    assert!(failure.contains("S1 isn't waiting to hear"), "{failure}");
+}
+
+#[test]
+fn a_promise_can_be_chosen_by_the_value_that_it_reports() {
+    holds(
+        r#"zoo linearizable i-am-leader-check=60s retry-after=60s
+        run 1s
+        by-hand
+        put x=1
+        deliver Request
+        deliver P2a from L1 to A2
+        timeout L2
+        deliver P1a from L2 to A1 A2
+        deliver P1b with "x = 1""#,
+    );
+}
+
+#[test]
+fn slips_in_an_authors_choices_are_named() {
+    for (lines, message) in [
+        ("figure time frist", "expected `first`, `second`, `alone`"),
+        ("arrange R1 R2 R1", "`R1` is given twice"),
+        ("show keys cart cart", "`cart` is given twice"),
+        (r#"setting values "V" set lww "Last""#, "expected `:` before a label"),
+        (r#"setting values "V" set: "A" lww: "A""#, "`A` is given twice"),
+        (r#"setting values "V" set: "" lww"#, "expected a label"),
+        (r#"deliver Rumor to R2 wiht "x=1""#, "expected `with`"),
+        (r#"deliver Rumor with """#, "expected words of the message"),
+        ("task \"T\"\ndone \"D\" when R1 down", "expected `if`"),
+        (
+            "setting values \"V\" set lww\ntask \"T\"\ndone \"D\" if values=lw",
+            "line 3, column 20: expected a value that the `setting` offers (set, lww)",
+        ),
+    ] {
+        let error = parse_schedule(lines).unwrap_err().to_string();
+
+        assert!(error.contains(message), "{lines}: {error}");
+    }
+}

@@ -11,17 +11,10 @@ use kvs_process::options::OptionKind;
 
 use super::cursor::{Cursor, Parsed};
 use crate::schedule::tokens::{LocatedToken, Token, tokenize};
-use crate::schedule::{Control, OptionControl, ParseError, SceneButton, Slider, Statement};
+use crate::schedule::{Control, OptionControl, ParseError, ParseProblem, SceneButton, Slider, Statement};
 
 /// The maximum number of positions on a slider, which is enough for the range `0 to 100`.
 const POSITIONS_MAX: usize = 101;
-
-/// Whether a range may specify a step, as in `50 to 600 by 50`.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum RangeStep {
-    Allowed,
-    Forbidden,
-}
 
 impl Cursor<'_> {
     /// Parses the rest of a line such as `button Alice: get x` or `button "Reboot" crash S1; restart S1`.
@@ -80,8 +73,10 @@ impl Cursor<'_> {
         let column = self.column();
         let is_range = matches!(self.peek_nth(1), Some(Token::Word(word)) if word == "to");
         let choices = if is_range {
-            let numbers = self.range(RangeStep::Forbidden)?;
-            numbers.iter().map(|number| (number.to_string(), None)).collect()
+            let is_percentage = self.peek_word().is_some_and(|word| word.ends_with('%'));
+            let unit = if is_percentage { "%" } else { "" };
+            let numbers = self.range(unit)?;
+            numbers.iter().map(|number| (format!("{number}{unit}"), None)).collect()
         } else {
             self.choices(option.kind)?
         };
@@ -118,12 +113,20 @@ impl Cursor<'_> {
         };
         let mut choices: Vec<_> = defaults.into_iter().map(|value| (value.into(), None)).collect();
         while choices.len() < 2 || !self.is_at_end() {
+            let is_quoted = matches!(self.peek(), Some(Token::Quoted(_)));
             let value = self.text("at least two values, or a range such as `1 to 5`")?;
-            let label = if self.take_sign(":") {
-                Some(self.prose("a label")?)
-            } else {
-                None
-            };
+            if is_quoted && kind.parse(&value).is_none() && !choices.is_empty() {
+                self.step_back();
+                return self.expected("`:` before a label");
+            }
+
+            let column = self.column();
+            let label = self.take_sign(":").then(|| self.words("a label")).transpose()?;
+            if let Some(label) = &label
+                && choices.iter().any(|(_, other)| other.as_ref() == Some(label))
+            {
+                return Err(self.error_at(column, ParseProblem::Duplicate(label.clone())));
+            }
             choices.push((value, label));
         }
         Ok(choices)
@@ -132,7 +135,7 @@ impl Cursor<'_> {
     /// Parses the rest of a line such as `dial "Requests" 50 to 600 by 50 from 100: open-traffic {}/s`.
     pub(super) fn slider(&mut self) -> Parsed<Control> {
         let label = self.prose("a label")?;
-        let numbers = self.range(RangeStep::Allowed)?;
+        let numbers = self.range("")?;
         let mut start = 0;
         if self.take_word("from") {
             start = self.parse_word("one of the dial's numbers", |word| {
@@ -176,15 +179,18 @@ impl Cursor<'_> {
         }
     }
 
-    /// Parses an inclusive range such as `1 to 5`, and returns all of its numbers.
-    fn range(&mut self, range_step: RangeStep) -> Parsed<Vec<i32>> {
+    /// Parses an inclusive range such as `1 to 5` or `0% to 100% by 10%`, and returns all of its numbers. They may be
+    /// followed by `unit`.
+    fn range(&mut self, unit: &str) -> Parsed<Vec<i32>> {
+        let number = |word: &str| word.strip_suffix(unit).unwrap_or(word).parse::<i32>().ok();
         let start = self.position();
-        let first: i32 = self.number("a range, such as `1 to 5`")?;
+        let first = self.parse_word("a range, such as `1 to 5`", number)?;
         self.expect_word("to")?;
-        let last: i32 = self.number("the last number of the range")?;
+        let last = self.parse_word("the last number of the range", number)?;
         let mut step = 1;
-        if range_step == RangeStep::Allowed && self.take_word("by") {
-            step = self.parse_word("a step above 0", |word| word.parse().ok().filter(|step| *step > 0))?;
+        if self.take_word("by") {
+            let positive = |word: &str| usize::try_from(number(word)?).ok().filter(|step| *step > 0);
+            step = self.parse_word("a step above 0", positive)?;
         }
 
         // One extra number is enough to detect a range that is too long, without allocating all of it.

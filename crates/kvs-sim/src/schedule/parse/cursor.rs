@@ -5,8 +5,9 @@
 //! after consuming them moves the cursor back before it fails.
 
 use alloc::borrow::ToOwned;
-use alloc::string::String;
+use alloc::string::{String, ToString};
 use alloc::vec::Vec;
+use core::fmt::Display;
 use core::str::FromStr;
 
 use kvs_process::model::{Key, Value};
@@ -229,6 +230,23 @@ impl<'a> Cursor<'a> {
         let mut items = Vec::new();
         while items.is_empty() || !self.is_at_end() {
             items.push(parse_item(self)?);
+        }
+        Ok(items)
+    }
+
+    /// Like [`one_or_more`](Self::one_or_more), but no item may be repeated.
+    pub(super) fn distinct<T: Display + PartialEq>(
+        &mut self,
+        parse_item: impl Fn(&mut Self) -> Parsed<T>,
+    ) -> Parsed<Vec<T>> {
+        let mut items = Vec::new();
+        while items.is_empty() || !self.is_at_end() {
+            let column = self.column();
+            let item = parse_item(self)?;
+            if items.contains(&item) {
+                return Err(self.error_at(column, ParseProblem::Duplicate(item.to_string())));
+            }
+            items.push(item);
         }
         Ok(items)
     }

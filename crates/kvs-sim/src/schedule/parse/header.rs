@@ -67,14 +67,14 @@ impl Cursor<'_> {
             "rule" => header.rule = Some(self.prose("the rule")?),
             "figure" => {
                 header.figure = Some(self.figure()?);
-                header.figure_place = self.figure_place();
+                header.figure_place = self.figure_place()?;
             }
             "code" => header.code = Some(self.code_choice()?),
             "hide" => header.hidden = self.one_or_more(Self::hidden_name)?,
             "show" => self.show_line(header)?,
             "speed" => header.speed = Some(self.speed()?),
             "card" => header.cards.fields = self.card_fields()?,
-            "arrange" => header.cards.order = self.one_or_more(Self::server_name)?,
+            "arrange" => header.cards.order = self.distinct(Self::server_name)?,
 
             "listing" => header.listing = Some(self.listing()?),
             "hole" => self.hole_line(header)?,
@@ -118,9 +118,14 @@ impl Cursor<'_> {
         Ok(CodeChoice::Handler(kind.as_ref().into()))
     }
 
-    fn figure_place(&mut self) -> FigurePlace {
-        let named = FigurePlace::KEYWORDS.into_iter().find(|(word, _)| self.take_word(word));
-        named.map_or(FigurePlace::Automatic, |(_, place)| place)
+    fn figure_place(&mut self) -> Parsed<FigurePlace> {
+        if self.is_at_end() {
+            return Ok(FigurePlace::Automatic);
+        }
+        self.parse_word("`first`, `second`, `alone` or the end of the line", |word| {
+            let named = FigurePlace::KEYWORDS.into_iter().find(|(keyword, _)| *keyword == word);
+            named.map(|(_, place)| place)
+        })
     }
 
     fn server_name(&mut self) -> Parsed<String> {
@@ -148,7 +153,7 @@ impl Cursor<'_> {
     fn show_line(&mut self, header: &mut SceneHeader) -> Parsed<()> {
         loop {
             if self.take_word("keys") {
-                header.cards.keys.extend(self.one_or_more(Self::key)?);
+                header.cards.keys.extend(self.distinct(Self::key)?);
                 return Ok(());
             }
             match self.peek_word() {

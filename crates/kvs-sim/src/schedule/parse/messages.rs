@@ -97,17 +97,20 @@ impl Cursor<'_> {
     fn message_choice(&mut self) -> Parsed<MessageChoice> {
         let mut contents = None;
         if self.is_at_contents() {
-            self.advance();
-            contents = Some(self.prose("words of the message")?);
+            self.expect_word("with")?;
+            contents = Some(self.words("words of the message")?);
         }
         let number = self.message_number()?;
         Ok(MessageChoice { contents, number })
     }
 
-    /// Whether the next word is the keyword `with`, and not a node of that name.
+    /// Whether the next word is meant as the keyword `with`, and not as a node.
     fn is_at_contents(&self) -> bool {
-        self.peek_word() == Some("with")
-            && (self.peek_node().is_none() || matches!(self.peek_nth(1), Some(Token::Quoted(_))))
+        match (self.peek_word(), self.peek_node()) {
+            (Some("with"), None) => true,
+            (Some("with"), Some(_)) | (Some(_), None) => matches!(self.peek_nth(1), Some(Token::Quoted(_))),
+            _ => false,
+        }
     }
 
     /// Parses an optional number such as `#2`, which picks one of several matching messages.

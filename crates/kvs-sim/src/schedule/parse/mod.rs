@@ -118,7 +118,7 @@ impl<'a> ScheduleParser<'a> {
         if cursor.is_at_end() {
             return Ok(());
         }
-        if let Some(continuation) = cursor.continuation_line()? {
+        if let Some(continuation) = cursor.continuation_line(&self.header)? {
             let previous = self.part.lines.last_mut().map(|line| &mut line.statement);
             return continuation
                 .add_to(previous)

@@ -7,7 +7,7 @@ use alloc::string::String;
 
 use super::cursor::{Cursor, Parsed};
 use crate::schedule::tokens::Token;
-use crate::schedule::{ParseProblem, QuizAnswer, Statement};
+use crate::schedule::{ParseProblem, QuizAnswer, SceneHeader, Statement};
 
 /// The maximum length of a caption, label or other text for the reader, in characters.
 pub const PROSE_CHARS_MAX: usize = 300;
@@ -45,17 +45,19 @@ impl ContinuationLine {
 impl Cursor<'_> {
     /// Parses a line that starts with `right`, `wrong`, `goal` or `done`. For any other line, returns `None` and
     /// consumes nothing.
-    pub(super) fn continuation_line(&mut self) -> Parsed<Option<ContinuationLine>> {
+    pub(super) fn continuation_line(&mut self, header: &SceneHeader) -> Parsed<Option<ContinuationLine>> {
         let continuation = if let Some(answer) = self.quiz_answer()? {
             ContinuationLine::Answer(answer)
         } else if self.take_word("goal") {
             ContinuationLine::Goal(self.goal()?)
         } else if self.take_word("done") {
             let text = self.prose("what the reader has shown")?;
-            if self.take_word("if") {
-                ContinuationLine::DoneIf(self.condition()?, text)
-            } else {
+            if self.is_at_end() {
                 ContinuationLine::Done(text)
+            } else if self.take_word("if") {
+                ContinuationLine::DoneIf(self.condition(header)?, text)
+            } else {
+                return self.expected("`if` or the end of the line");
             }
         } else {
             return Ok(None);
@@ -72,12 +74,22 @@ impl Cursor<'_> {
     }
 
     /// Parses the condition of a `done` line: a setting, such as `values=lww`, or else what a goal can be.
-    fn condition(&mut self) -> Parsed<Statement> {
+    fn condition(&mut self, header: &SceneHeader) -> Parsed<Statement> {
         if !self.is_followed_by("=") {
             return self.goal();
         }
-        let (option, value) = self.assignment()?;
-        Ok(Statement::Set { option, value })
+        let Some(setting) = self.peek_word().and_then(|option| header.setting(option)) else {
+            return self.expected("an option that has a `setting`");
+        };
+        self.advance();
+        self.expect_sign("=")?;
+
+        let expected = format!("a value that the `setting` offers ({})", setting.values.join(", "));
+        let value = self.parse_word(&expected, |word| setting.values.iter().find(|value| *value == word))?;
+        Ok(Statement::Set {
+            option: setting.option.into(),
+            value: value.clone(),
+        })
     }
 
     /// Parses an answer such as `right "No value": "Why."`. Returns `None` unless the next word is `right` or `wrong`.
@@ -91,6 +103,14 @@ impl Cursor<'_> {
         self.expect_sign(":")?;
         let why = self.prose("an explanation")?;
         Ok(Some(QuizAnswer { text, why, is_right }))
+    }
+
+    /// Like [`prose`](Self::prose), but the text must not be blank.
+    pub(super) fn words(&mut self, expected: &str) -> Parsed<String> {
+        if matches!(self.peek(), Some(Token::Quoted(text)) if text.trim().is_empty()) {
+            return self.expected(expected);
+        }
+        self.prose(expected)
     }
 
     /// Parses a quoted text for the reader. If the store shows its nodes under names such as Berlin, IDs such as `R1`

@@ -91,6 +91,7 @@ impl Cursor<'_> {
                 timer: self.timer()?,
                 node: self.node()?,
             }),
+            "timeout" => Statement::Timeout(self.server()?),
             "by-hand" => Statement::Act(Input::ByHand(!self.take_word("off"))),
             "drop" if self.take_word("next") => Statement::Act(Input::DropNext(self.pattern()?)),
 

@@ -5,9 +5,7 @@
 //!
 //! A `fix` or `instead` line splits a schedule into two [parts](Schedule::parts), each of which may have one task.
 
-use crate::schedule::{
-    Control, Line, ParseError, ParseProblem, QuizAnswer, SceneButton, SceneHeader, Schedule, Statement,
-};
+use crate::schedule::{Line, ParseError, ParseProblem, QuizAnswer, SceneButton, SceneHeader, Schedule, Statement};
 use crate::{Fate, Input};
 
 pub(super) fn check_schedule(schedule: &Schedule) -> Result<(), ParseError> {
@@ -57,13 +55,6 @@ fn check_questions_and_tasks(lines: &[Line], header: &SceneHeader) -> Result<(),
                 if task.goals.is_empty() {
                     return fail(ParseProblem::NoGoal);
                 }
-                for (condition, _) in &task.conditional_done {
-                    if let Statement::Set { option, value } = condition
-                        && !offers_value(header, option, value)
-                    {
-                        return fail(ParseProblem::StrayCondition(format!("{option}={value}")));
-                    }
-                }
                 is_after_task = true;
             }
             Statement::Set { option, value } if !is_after_task || !offers_value(header, option, value) => {
@@ -83,10 +74,8 @@ fn is_valid_quiz(answers: &[QuizAnswer]) -> bool {
 
 /// Whether the scene has a control with which the reader can set `option` to `value`.
 fn offers_value(header: &SceneHeader, option: &str, value: &str) -> bool {
-    header.controls.iter().any(|control| match control {
-        Control::Setting(setting) => setting.option == option && setting.values.iter().any(|offered| offered == value),
-        Control::Slider(_) => false,
-    })
+    let setting = header.setting(option);
+    setting.is_some_and(|setting| setting.values.iter().any(|offered| offered == value))
 }
 
 /// Checks that a puzzle consists only of moves, captions and expectations, and has no `fix` or `instead` line.

@@ -148,7 +148,11 @@ fn write_setting(f: &mut fmt::Formatter<'_>, setting: &OptionControl) -> fmt::Re
     if let [first, .., last] = &setting.values[..]
         && setting.is_range
     {
-        return writeln!(f, " {first} to {last}");
+        let number = |value: &str| value.trim_end_matches('%').parse::<i64>().unwrap_or_default();
+        return match number(&setting.values[1]) - number(first) {
+            1 => writeln!(f, " {first} to {last}"),
+            step => writeln!(f, " {first} to {last} by {step}"),
+        };
     }
     for value in &setting.values {
         write!(f, " {value}")?;

@@ -42,6 +42,7 @@ impl fmt::Display for NamedStatement<'_> {
             Statement::View { epoch, shards, to } => self.write_view(f, *epoch, shards, to),
             Statement::Join(nodes) => write!(f, "join {}", self.nodes(nodes)),
             Statement::AtLeader(fault) => write!(f, "{} leader", <&str>::from(fault)),
+            Statement::Timeout(server) => write!(f, "timeout {}", self.names.name(*server)),
             Statement::Leave(nodes) => write!(f, "leave {}", self.nodes(nodes)),
             Statement::Links { links, changes } => {
                 f.write_str("links")?;

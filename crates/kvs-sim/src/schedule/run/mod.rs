@@ -35,7 +35,7 @@ use super::{ExpectedOutcome, Line, Schedule, Statement};
 use crate::edit::with_options;
 use crate::work::judging_events;
 use crate::world::{Moment, Observer, World};
-use crate::{Input, ManualNetwork, Recording, Refusal, Runner, WorkMeter};
+use crate::{Input, ManualNetwork, Recording, Refusal, Runner, Timeout, WorkMeter};
 
 /// How long a statement such as `crash leader` waits for an election.
 const ELECTION_WAIT: Span = Span::from_secs(10);
@@ -184,6 +184,7 @@ impl<'a> Interpreter<'a> {
                 let leader = leader.ok_or(LineProblem::NoLeader(ELECTION_WAIT))?;
                 self.act(fault.input(leader, self.runner.config()), observer)
             }
+            Statement::Timeout(server) => self.time_out(server, observer),
             Statement::Links { links: None, changes } => self.change_all_links(&changes, observer),
             Statement::Links {
                 links: Some(links),
@@ -270,6 +271,19 @@ impl<'a> Interpreter<'a> {
             }
             result => result,
         }
+    }
+
+    /// Fires the failure detector of `server` as often as it takes to have an effect.
+    fn time_out(&mut self, server: NodeId, observer: &mut dyn Observer) -> Result<(), LineProblem> {
+        self.advance_past_answer(observer)?;
+        // Other events of this instant would pass for the effect.
+        self.run_for(Span::ZERO, observer)?;
+        self.count_events(MOVE_EVENTS * self.world().node_ids().len() as u64)?;
+        let timeout = self.runner.sim().timeout(server);
+        let Some(Timeout { inputs, .. }) = timeout.filter(|timeout| timeout.detects_failure) else {
+            return Err(LineProblem::NoDetector(self.names.name(server).into()));
+        };
+        inputs.into_iter().try_for_each(|input| self.act(input, observer))
     }
 
     /// Calls an operation, runs until it has ended, and checks its outcome.

@@ -8,7 +8,7 @@ use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
 use kvs_process::data::quotes::in_quotes;
-use kvs_process::message::{Message, PacketLoss};
+use kvs_process::message::{Message, PacketLoss, RoundStep};
 use kvs_process::random::Probability;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, LinkOptions, OptionError};
@@ -161,8 +161,14 @@ impl Interpreter<'_> {
         ids.into_iter()
     }
 
+    /// Describes a message as the event log does. A vote also names the value that it reports.
     fn contents_of(&self, message: &Message) -> String {
-        self.names.replace_ids(&message.label().to_string())
+        let label = message.label();
+        let text = match label.round() {
+            Some((_, RoundStep::Yes { has, .. })) if !has.is_empty() => format!("{label}, has {has}"),
+            _ => label.to_string(),
+        };
+        self.names.replace_ids(&text)
     }
 
     /// Lists the messages in flight for an error. If only their contents are wrong, lists just the pattern's matches.
@@ -272,9 +278,11 @@ pub(crate) fn selectable_messages(pattern: &Pattern, world: &World) -> impl Iter
         .map(|(id, _)| id)
 }
 
-/// Whether `words` occur in a text, and aren't only a part of longer words. So `x=1` isn't found in `x=12`.
+/// Whether `words` occur in a text, and aren't only a part of longer words. So `x=1` isn't found in `x=12`. Cards
+/// write it as `x = 1`, which means the same.
 fn has_words(text: &str, words: &str) -> bool {
-    text.match_indices(words).any(|(start, _)| {
+    let [text, words] = [text, words].map(|text| text.replace(" = ", "="));
+    text.match_indices(&words).any(|(start, _)| {
         let (before, after) = (&text[..start], &text[start + words.len()..]);
         !before.ends_with(char::is_alphanumeric) && !after.starts_with(char::is_alphanumeric)
     })

@@ -101,6 +101,9 @@ pub enum LineProblem {
     /// The statement refers to the leader, but no server has become one within this time.
     #[error("no server has become the leader within {0}; name a server instead")]
     NoLeader(Span),
+    /// The server that a `timeout` names isn't waiting to hear from another one.
+    #[error("{0} isn't waiting to hear from another server; for any other timer, use `fire`")]
+    NoDetector(String),
     /// No message in flight matches the statement's pattern.
     #[error("no message matches; in flight: {in_flight}")]
     NoSuchMessage {
