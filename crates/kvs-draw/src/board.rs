@@ -14,6 +14,10 @@ use kvs_sim::schedule::{CardChoices, SceneHeader};
 
 use crate::figure::{self, Circle, CircleTone, Controls, DisplayMode, Drawing, FigureOptions, MoveOptions};
 
+/// On a board that is narrower than this, more than a few servers leave no room for larger type.
+const CROWDED_WIDTH_MAX: f64 = 530.0;
+const UNCROWDED_SERVERS_MAX: u32 = 3;
+
 /// A run that is divided into steps, and shown up to one of them.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Board {
@@ -206,7 +210,12 @@ impl Board {
             moves: self.steps.move_options(),
             ..options
         };
-        figure::draw(self.figure, &player, &options)
+        let is_crowded = options.width < CROWDED_WIDTH_MAX && player.config().servers > UNCROWDED_SERVERS_MAX;
+        if is_crowded || matches!(options.mode, DisplayMode::File) {
+            figure::draw(self.figure, &player, &options)
+        } else {
+            figure::draw_enlarged(self.figure, &player, &options)
+        }
     }
 
     fn time_after(&self, steps: usize) -> Time {

@@ -14,3 +14,8 @@ pub fn hides_message(hidden: &[String], message: &Message) -> bool {
         *name == label.kind || (label.is_idle && name == label.look().name)
     })
 }
+
+/// Whether the `hidden` names cover the no-ops of a log.
+pub fn hides_no_ops(hidden: &[String]) -> bool {
+    hidden.iter().any(|name| name == SceneHeader::NO_OP)
+}

@@ -36,6 +36,7 @@ impl Review {
         }
         self.check_hole()?;
         self.check_figure()?;
+        self.check_shown_keys()?;
         for (index, part) in self.schedule.parts().enumerate() {
             if let Some(failure) = verify(part, &mut ()).failure {
                 return Err(failure.into());
@@ -49,6 +50,14 @@ impl Review {
             }
         }
         Ok(())
+    }
+
+    fn check_shown_keys(&self) -> Result<(), Mistake> {
+        let Some(used) = self.scene.keys() else { return Ok(()) };
+        match self.scene.header.cards.keys.iter().find(|key| !used.contains(key)) {
+            Some(key) => Err(self.mistake_at("show keys", format!("no request of this scene has the key `{key}`"))),
+            None => Ok(()),
+        }
     }
 
     /// Checks that the scene's figure shows something by the end of some passage.

@@ -53,7 +53,7 @@ impl Playthrough {
         let mut feedback = None;
         if let Some(goal) = self.goal_checker.unmet_goal(&task.goals, player) {
             // A scene that only shows the path of a request is not a challenge, so the reader can't fail at it.
-            let explains_misses = self.has_acted && !self.scene.header.shows_path;
+            let explains_misses = self.has_tried(player) && !self.scene.header.shows_path;
             if explains_misses && !self.goal_checker.is_undecided(goal, player) {
                 feedback = self.feedback_on(goal, player);
             }
@@ -68,6 +68,14 @@ impl Playthrough {
         self.success = success;
         self.feedback = feedback;
         Changes::PLAYBACK
+    }
+
+    /// Whether the reader has made an attempt. A change of a setting is one only if the solution needs it.
+    fn has_tried(&self, player: &Player) -> bool {
+        let part = self.current_part();
+        let setup = &part.passages[self.passage - 1].recording;
+        let has_own_inputs = player.recording().inputs().len() > setup.inputs().len();
+        self.has_acted && (has_own_inputs || self.was_won || part.last().recording.config != setup.config)
     }
 
     /// Chooses the words for the task, which has just been completed.

@@ -122,6 +122,11 @@ impl Playthrough {
             return figure != Figure::Time && self.success.is_some() && self.state != PassageState::Playing;
         }
 
+        // The versions are those of values that the story has yet to write.
+        if figure == Figure::Versions {
+            return self.state == PassageState::End && !has_stage_buttons;
+        }
+
         // A scene with buttons and a single caption is meant for free play on the stage.
         let has_single_passage = self.current_part().last_index() == FIRST_PASSAGE;
         !(has_stage_buttons && has_single_passage && self.text_above().question.is_none())

@@ -12,12 +12,13 @@ use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_sim::schedule::SceneButton;
 
-use super::html::{div, image, responsive, text};
+use super::html::{WIDE, div, image, responsive, text};
 use crate::author::SimulatedReader;
 use crate::emphasis::without_markup;
 use crate::playthrough::Pane;
-use crate::scene::{FreezeFrame, Scene, StillKind};
+use crate::scene::{FreezeFrame, PictureSize, Scene, StillKind};
 use crate::scene_words::SceneWords;
+use crate::workbench::lattice::LatticeView;
 use crate::workbench::{TaskReply, Workbench};
 
 /// The height of the picture in pixels. The style sheet scales it to the room that is left.
@@ -65,26 +66,22 @@ fn parts(scene: &Scene) -> Vec<&'static str> {
         return vec!["puzzle"];
     }
 
-    let mut parts = Vec::new();
+    let mut parts = vec![scene.picture_size().into()];
     if let Some(figure) = header.figure {
         parts.extend(["figure", figure.name()]);
     }
-    if header.buttons.iter().any(SceneButton::is_single_request) {
-        parts.push("requests");
-    }
     if !header.controls.is_empty() || !header.buttons.iter().all(SceneButton::is_single_request) {
         parts.push("controls");
-    }
-    if scene.has_few_servers() {
-        parts.push("few");
     }
     parts
 }
 
 /// Returns an empty string if the scene can't begin. The author's checks report why.
 fn first_picture(scene: &Rc<Scene>) -> String {
-    if scene.header.lattice.is_some() {
-        return responsive(&|width| draw_lattice(scene, width));
+    match &scene.header.lattice {
+        Some(lattice) if lattice.opens_on_order => return responsive(&|width| draw_lattice(scene, width)),
+        Some(_) => return lattice_lanes(scene),
+        None => {}
     }
     let Ok(reader) = SimulatedReader::new(scene.clone()) else {
         return String::new();
@@ -104,9 +101,21 @@ fn first_picture(scene: &Rc<Scene>) -> String {
         match (playthrough.front_pane(&panes, None), scene.header.figure) {
             (Pane::Figure(figure), _) => draw_figure(figure, player, options, width),
             (_, Some(figure)) if scene.header.hides_stage() => draw_figure(figure, player, options, width),
-            _ => image(Stage::new(player, &options, width.into(), HEIGHT.into()).draw(&Interaction::default())),
+            _ => {
+                let height = stage_height(scene.picture_size(), width);
+                image(Stage::new(player, &options, width.into(), height.into()).draw(&Interaction::default()))
+            }
         }
     })
+}
+
+/// Returns about the height that the live stage has, because a stage that is scaled to it would look different.
+fn stage_height(size: PictureSize, width: u32) -> u32 {
+    match size {
+        PictureSize::Row if width == WIDE => 150,
+        PictureSize::Row | PictureSize::Lower | PictureSize::Low => 280,
+        PictureSize::Usual | PictureSize::Tall => HEIGHT,
+    }
 }
 
 fn draw_figure(figure: Figure, player: &Player, options: StageOptions, width: u32) -> String {
@@ -116,17 +125,27 @@ fn draw_figure(figure: Figure, player: &Player, options: StageOptions, width: u3
 
 /// Draws the lattice of the scene's starting code. Returns an empty string if that code doesn't run yet.
 pub(super) fn draw_lattice(scene: &Scene, width: u32) -> String {
-    let mut svg = String::new();
-    let mut keep_picture = |reply| {
+    first_view(scene, width).map(|view| view.svg).unwrap_or_default()
+}
+
+/// Renders the timeline of a lattice before the first move: an empty lane for each replica, headed by its card.
+fn lattice_lanes(scene: &Scene) -> String {
+    let replicas = first_view(scene, WIDE).map(|view| view.replicas).unwrap_or_default();
+    let lanes = replicas.iter().map(|replica| {
+        let card = div("kvs-name", &escape(&replica.name)) + &escape(&replica.value.label);
+        div("kvs-lane", &div("kvs-card", &card))
+    });
+    div("kvs-lanes", &lanes.collect::<String>())
+}
+
+fn first_view(scene: &Scene, width: u32) -> Option<Box<LatticeView>> {
+    let mut first = None;
+    let mut keep_view = |reply| {
         if let TaskReply::Viewed(_, Ok(view)) = reply {
-            svg = view.svg;
+            first = Some(view);
         }
     };
-    if let Ok(workbench) = Workbench::new(scene)
-        && let Some(task) = workbench.draw_task((width, HEIGHT))
-        && task.execute(&scene.library, &mut keep_picture).is_ok()
-    {
-        return svg;
-    }
-    String::new()
+    let task = Workbench::new(scene).ok()?.draw_task((width, HEIGHT))?;
+    task.execute(&scene.library, &mut keep_view).ok()?;
+    first
 }

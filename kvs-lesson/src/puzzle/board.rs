@@ -4,7 +4,7 @@
 //! buttons, [`Turn::press`] translates it back into a turn.
 
 use kvs_draw::board::Board;
-use kvs_draw::figure::{Controls, MoveOptions};
+use kvs_draw::figure::{Controls, MoveOptions, WaitingMessage};
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
 use kvs_search::moves::MoveInput;
@@ -33,7 +33,7 @@ impl Attempt {
 
         let hinted = match self.hint() {
             Some(Hint::Move { action, .. }) => Some(action.clone()),
-            _ => None,
+            _ => self.obvious_first_delivery(),
         };
         // While captions explain the setup, the reader sees the waiting messages, but can't deliver them yet.
         let is_locked = self.caption().is_some();
@@ -68,6 +68,18 @@ impl Attempt {
             None => {}
         }
         board
+    }
+
+    /// Returns the solution's first move if the reader has yet to begin, and it delivers the only kind of message that
+    /// is waiting, from its only sender. That gives away no trick.
+    fn obvious_first_delivery(&self) -> Option<MoveInput> {
+        let first = &self.puzzle().solution.first()?.action;
+        let MoveInput::Message(Fate::Deliver, name) = first else {
+            return None;
+        };
+        let is_at_start = self.play().moves().len() == self.setup_len() && self.caption().is_none();
+        let is_alike = |other: &WaitingMessage| other.name.kind == name.kind && other.name.from == name.from;
+        (is_at_start && self.inbox().iter().all(is_alike)).then(|| first.clone())
     }
 }
 

@@ -10,6 +10,7 @@ mod pace;
 mod passage;
 mod still;
 mod still_kind;
+mod subject;
 
 use std::rc::Rc;
 
@@ -22,7 +23,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Figure, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
-use kvs_sim::schedule::{LineError, LineProblem, SceneHeader, Schedule, Statement};
+use kvs_sim::schedule::{LineError, LineProblem, SceneButton, SceneHeader, Schedule, Statement};
 
 pub(crate) use self::freeze_frame::{FreezeFrame, notes_until};
 pub use self::pace::Pace;
@@ -30,20 +31,16 @@ pub(crate) use self::passage::FIRST_PASSAGE;
 pub use self::passage::{Cue, CueEffect, Passage, PassageText, Question, ScenePart};
 pub use self::still::{Moments, Still};
 pub use self::still_kind::{StillKind, UnknownStillKind};
+use self::subject::Subject;
 use crate::library::Library;
 use crate::puzzle::Puzzle;
-
-/// Keys of at most this many bytes always appear in the stage's labels. A longer key is left out if all requests use
-/// it, but a label such as `x=1` is short anyway, and `1` alone would say little.
-const SHORT_KEY_LEN: usize = 2;
 
 /// Everything about a scene that doesn't depend on the reader.
 #[derive(Debug, PartialEq)]
 pub struct Scene {
     /// The title, the display options and the controls.
     pub header: SceneHeader,
-    /// The key that all requests use, if there is only one. The stage can then leave it out of its labels.
-    key: Option<Key>,
+    subject: Subject,
     /// The author's runs, of which there are one or two. The second shows a fix or an alternative ending.
     pub parts: Vec<ScenePart>,
     /// The initial state of each ordering game. In such a game, the reader puts the client operations of the first run
@@ -79,7 +76,7 @@ impl Scene {
 
         Ok(Self {
             header: schedule.header.clone(),
-            key: implied_key(schedule, &parts),
+            subject: Subject::new(schedule, &parts),
             parts,
             games,
             puzzle,
@@ -120,7 +117,9 @@ impl Scene {
             shows_quorums: self.header.shows_quorums,
             shows_clocks: self.header.shows_clocks,
             cards: self.header.cards.clone(),
-            key: self.key.clone(),
+            key: self.subject.implied_key().cloned(),
+            key_count: self.subject.keys.as_ref().map(Vec::len),
+            idle_fields: self.subject.idle_fields.clone(),
             is_scene: true,
             ..StageOptions::default()
         }
@@ -183,13 +182,41 @@ impl Scene {
         self.parts.len() > 1 || (FIRST_PASSAGE..first.last_index()).any(|index| first.waits_after(index))
     }
 
-    /// Whether the scene has so few servers that its pictures need little height.
-    pub fn has_few_servers(&self) -> bool {
+    /// Returns the keys of the scene's requests, unless some requests are generated or name no key.
+    pub fn keys(&self) -> Option<&[Key]> {
+        self.subject.keys.as_deref()
+    }
+
+    /// Returns how much height the scene's pictures need.
+    pub fn picture_size(&self) -> PictureSize {
+        let config = self.config();
+        let has_requests = self.header.buttons.iter().any(SceneButton::is_single_request);
+        let is_one_row = config.servers == 1 && config.clients == 1 && self.header.buttons.len() <= 1;
         match self.header.figure {
-            None => self.config().servers <= 2,
-            Some(figure) => figure == Figure::Time && self.config().servers == 1,
+            _ if self.header.code.is_some() => PictureSize::Tall,
+            None if is_one_row => PictureSize::Row,
+            None if config.servers > 2 => PictureSize::Usual,
+            Some(figure) if figure != Figure::Time || config.servers > 1 => PictureSize::Tall,
+            _ if has_requests || config.servers > 1 => PictureSize::Low,
+            _ => PictureSize::Lower,
         }
     }
+}
+
+/// The height of a scene's pictures. The style sheets of the frame and of the poster turn it into pixels.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
+#[strum(serialize_all = "lowercase")]
+pub enum PictureSize {
+    /// One person and one server.
+    Row,
+    /// One server, and people without buttons.
+    Lower,
+    /// One or two servers.
+    Low,
+    /// A stage with more servers.
+    Usual,
+    /// A figure or code.
+    Tall,
 }
 
 /// Creates a game for each `order` line, from the operations that clients have made by the end of `passage`.
@@ -268,19 +295,6 @@ fn distinct_requests(schedule: &Schedule) -> Vec<(NodeId, KVSOperation)> {
         requests.retain(|(_, op)| op.key().is_none_or(|key| read_keys.contains(key)));
     }
     requests
-}
-
-/// Returns the key that all runs and all buttons use, unless there are several or the key is [short](SHORT_KEY_LEN).
-fn implied_key(schedule: &Schedule, parts: &[ScenePart]) -> Option<Key> {
-    let of_runs = parts.iter().map(|part| part.last().recording.only_key());
-    let of_buttons = button_statements(schedule).filter_map(|statement| match statement {
-        Statement::Call { call, .. } => Some(call.op.key()),
-        _ => None,
-    });
-    let mut keys = of_runs.chain(of_buttons);
-    let first = keys.next()??;
-    let is_implied = first.as_str().len() > SHORT_KEY_LEN && keys.all(|key| key == Some(first));
-    is_implied.then(|| first.clone())
 }
 
 fn button_statements(schedule: &Schedule) -> impl Iterator<Item = &Statement> {

@@ -2,6 +2,8 @@
 
 use kvs_lesson::share::{decode_data, encode_data};
 use kvs_player::Command;
+use kvs_process::store::Figure;
+use kvs_sim::schedule::FigurePlace;
 use kvs_web::model::compare::Side;
 use kvs_web::model::scene_draft::{CardList, SceneDraft, preview};
 
@@ -113,4 +115,16 @@ fn the_lists_about_the_cards_become_lines_of_the_scene() {
         "{text}"
     );
     preview(&text, crate::library()).unwrap();
+}
+
+#[test]
+fn the_picture_in_front_is_named_only_if_there_are_two() {
+    let (_, mut draft) = written_story();
+    draft.shared_place = FigurePlace::Second;
+
+    draft.choose_figure(Some(Figure::Time), false);
+    assert!(draft.text().contains("figure time second\n"), "{}", draft.text());
+
+    draft.choose_figure(Some(Figure::Time), true);
+    assert!(draft.text().contains("figure time alone\n"), "{}", draft.text());
 }

@@ -45,6 +45,10 @@ use crate::markup::Element;
 
 /// Figures are never drawn narrower than this, in pixels.
 const WIDTH_MIN: f64 = 300.0;
+/// A figure that is enlarged by this factor has no type below 13 pixels.
+const ZOOM_MAX: f64 = 1.24;
+/// A figure is only enlarged as far as it stays this wide in its own units.
+const ZOOMED_WIDTH_MIN: f64 = 330.0;
 
 /// The size of a figure, and what it should show.
 #[derive(Clone, Copy)]
@@ -202,6 +206,31 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
         height,
         description,
         axis,
+    }
+}
+
+/// Like [`draw`], but in larger type, as far as the width allows. The drawing has no [axis](Drawing::axis).
+pub fn draw_enlarged(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Drawing {
+    let zoom = (options.width / ZOOMED_WIDTH_MIN).clamp(1.0, ZOOM_MAX);
+    let in_units = FigureOptions {
+        width: options.width / zoom,
+        height: options.height / zoom,
+        spare_drag: options.spare_drag.map(|(right, down)| (right / zoom, down / zoom)),
+        ..*options
+    };
+    let mut drawing = draw(figure, player, &in_units);
+
+    let height = zoom * drawing.height;
+    let attributes = &mut drawing.root.attributes;
+    attributes.retain(|(name, _)| name != "width" && name != "height");
+    Drawing {
+        root: drawing
+            .root
+            .at("width", options.width.max(WIDTH_MIN))
+            .at("height", height),
+        height,
+        axis: None,
+        ..drawing
     }
 }
 

@@ -7,12 +7,12 @@ use kvs_process::process::NodeId;
 use kvs_process::status::LogEntry;
 use kvs_process::store::ClusterConfig;
 use kvs_sim::Operation;
-use kvs_sim::schedule::SceneHeader;
 use kvs_sim::world::World;
 
 use super::FigureOptions;
 use super::look::{BAD, GOOD, Look, MUTED, PLAIN};
 use crate::colors::{Hue, MUTED_HUE, hue_of_client};
+use crate::hidden;
 
 /// The most operations or inputs that a figure looks through in one search, so that long runs don't slow it down.
 pub(super) const SEARCH_LIMIT: usize = 200;
@@ -76,7 +76,7 @@ impl<'a> RunView<'a> {
 
     /// Whether the figure should avoid saying that a log entry or a proposal is a no-op.
     pub(super) fn hides_no_ops(self) -> bool {
-        self.options.hidden.iter().any(|name| name == SceneHeader::NO_OP)
+        hidden::hides_no_ops(self.options.hidden)
     }
 
     /// Returns a request as its pill on the stage has it, such as `put milk`, unless that would leave its key in doubt.

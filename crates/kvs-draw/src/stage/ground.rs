@@ -17,7 +17,7 @@ const BAND_RADIUS: f64 = 15.0;
 /// The same two for the band of a server that stands alone.
 const RIM_MARGIN: f64 = 5.0;
 const RIM_RADIUS: f64 = 13.0;
-const HEADING_FONT_SIZE: f64 = 12.5;
+const HEADING_FONT_SIZE: f64 = 13.0;
 /// The distance between the middle of a heading and the cards below it.
 const HEADING_DISTANCE: f64 = 24.0;
 

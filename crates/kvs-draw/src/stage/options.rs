@@ -37,6 +37,10 @@ pub struct StageOptions {
     /// Whether the stage is that of a scene. A crashed server then shows its disk, and a log has no slots beyond its
     /// end.
     pub is_scene: bool,
+    /// How many keys a scene writes, if that is known. A card then has no rows for others.
+    pub key_count: Option<usize>,
+    /// The fields that a scene never changes. A card leaves them out, unless the author has chosen its fields.
+    pub idle_fields: Vec<&'static str>,
     /// The author's solution to the open task. Its kinds of faults get buttons.
     pub authors_moves: Vec<Input>,
     /// The fault that a hint points at.

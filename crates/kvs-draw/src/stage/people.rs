@@ -18,6 +18,8 @@ const ICON_WIDTH: f64 = 16.0;
 const VISITOR_SCALE: f64 = 0.42;
 const NAME_FONT_SIZE: f64 = 14.0;
 const FONT_SIZE: f64 = 13.0;
+/// How much larger the type is on a large seat.
+const LARGE_FONT_GAIN: f64 = 2.0;
 const CARD_RADIUS: f64 = 9.0;
 const CORNER_RADIUS: f64 = 6.0;
 /// The room between a text and the border of its button or bubble.
@@ -52,15 +54,25 @@ fn draw_person(frame: &Frame<'_>, seat: &Seat) -> Element {
     let mut name_area = relative(seat.name);
     if seat.speech.width() >= DETAILS_WIDTH_MIN {
         person = person.child(icon(point(name_area.left + 6.0, name_area.middle().y), ICON_SCALE));
-        let bubble = speech.map(|speech| draw_bubble(&speech, relative(seat.speech)));
-        person = person.children(bubble.map(|bubble| bubble.class_if(speaker.is_past(), Class::Past)));
+        let bubble = speech.map(|speech| draw_bubble(frame, &speech, relative(seat.speech)));
+        // A scene's last picture has to tell its whole story, so no result fades there.
+        let is_past = !view.options.is_scene && speaker.is_past();
+        person = person.children(bubble.map(|bubble| bubble.class_if(is_past, Class::Past)));
         name_area.left += ICON_WIDTH;
     }
     let name = Phrase::new()
         .value(name, hue)
-        .draw_within(name_area, NAME_FONT_SIZE, Anchor::Start);
+        .draw_within(name_area, NAME_FONT_SIZE + font_gain(frame), Anchor::Start);
     person = person.child(name.class(Class::Name));
     person.children(place_of_visit(frame, seat).map(|at| icon(at - origin, VISITOR_SCALE)))
+}
+
+fn font_gain(frame: &Frame<'_>) -> f64 {
+    if frame.view.has_large_people() {
+        LARGE_FONT_GAIN
+    } else {
+        0.0
+    }
 }
 
 /// Returns where the link of a person ends, if the reader has moved her to a server.
@@ -76,9 +88,10 @@ pub(super) fn icon(at: Point, scale: f64) -> Element {
 }
 
 /// Draws the latest request or its result, on a tinted ground.
-fn draw_bubble(speech: &Speech, room: Area) -> Element {
+fn draw_bubble(frame: &Frame<'_>, speech: &Speech, room: Area) -> Element {
     let area = room.shrunk(1.0);
-    let words = FittedText::new(&speech.words, area.widened(-PADDING, -PADDING), FONT_SIZE - 1.0);
+    let font_size = FONT_SIZE - 1.0 + font_gain(frame);
+    let words = FittedText::new(&speech.words, area.widened(-PADDING, -PADDING), font_size);
     element("g")
         .key("bubble")
         .class(Class::Bubble)
@@ -96,7 +109,8 @@ pub(super) fn draw_buttons(frame: &Frame<'_>) -> Vec<Element> {
             let label = request.text(view.player, view.options);
 
             // Lines that run together would differ from the name by which voice control finds the button.
-            let mut lines = FittedText::new(&label, area.shrunk(PADDING), FONT_SIZE).draw(area.middle());
+            let font_size = FONT_SIZE + font_gain(frame);
+            let mut lines = FittedText::new(&label, area.shrunk(PADDING), font_size).draw(area.middle());
             for line in lines.iter_mut().skip(1) {
                 line.text.insert(0, ' ');
             }

@@ -11,8 +11,8 @@ use crate::text::{ems, isolated, lines, shortened};
 
 /// The smallest font size on the stage.
 pub(super) const FONT_SIZE_MIN: f64 = 9.5;
-/// A text that would have to be smaller than this is wrapped.
-const ONE_LINE_FONT_SIZE_MIN: f64 = 10.5;
+/// A text that would have to shrink by more than this is wrapped.
+const ONE_LINE_SHRINKING_MAX: f64 = 1.5;
 /// How much wider bold text is than the regular text that [`ems`] measures.
 const BOLD_FACTOR: f64 = 1.07;
 /// [`ems`] measures generously, and a card has no room to spare for that.
@@ -53,7 +53,7 @@ impl FittedText {
     pub(super) fn new(words: &str, room: Area, font_size: f64) -> Self {
         // One line in a slightly smaller font reads better than two.
         let one_line_size = (room.width() / text_width(words, 1.0)).min(font_size);
-        if one_line_size >= ONE_LINE_FONT_SIZE_MIN {
+        if one_line_size >= (font_size - ONE_LINE_SHRINKING_MAX).max(FONT_SIZE_MIN) {
             return Self {
                 lines: vec![words.into()],
                 font_size: one_line_size,

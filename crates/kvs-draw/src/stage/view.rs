@@ -11,12 +11,12 @@ use kvs_process::status::LogEntry;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::{Span, Time};
 use kvs_sim::Input;
-use kvs_sim::schedule::SceneHeader;
 use kvs_sim::world::World;
 
 use super::options::StageOptions;
 use super::rumor::Rumor;
 use crate::colors::{Hue, MUTED_HUE, hue_of_client};
+use crate::hidden::hides_no_ops;
 use crate::keyspace::{KeyMove, Keyspace};
 
 /// For how much simulated time a change is highlighted, if the run isn't played in rounds.
@@ -174,8 +174,7 @@ impl<'a> ClusterView<'a> {
 
     /// Like [`entry_words`], with only a dash for a no-op that the author has hidden.
     pub(super) fn entry_words(&self, entry: &LogEntry) -> (String, Hue) {
-        let hides_no_ops = self.options.hidden.iter().any(|name| name == SceneHeader::NO_OP);
-        if hides_no_ops && entry.command == Some(LogCommand::Noop) {
+        if hides_no_ops(&self.options.hidden) && entry.command == Some(LogCommand::Noop) {
             return ("–".into(), MUTED_HUE);
         }
         entry_words(self.player, entry)

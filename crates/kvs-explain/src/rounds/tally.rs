@@ -19,6 +19,8 @@ pub struct Tally {
     pub goal: String,
     /// The words beside the seats, such as `votes for milk`. If it is empty, the goal stands there.
     pub label: String,
+    /// Whether the answers are only about a no-op.
+    pub is_no_op: bool,
     /// How many answers it needs.
     pub needed: usize,
     /// The servers that could answer.
@@ -43,6 +45,7 @@ impl Tally {
         involves_others.then(|| Self {
             goal: wait.goal.clone(),
             label: wait.label.clone(),
+            is_no_op: wait.is_no_op,
             needed,
             among: wait.among.clone(),
             answered: wait.answered.clone(),

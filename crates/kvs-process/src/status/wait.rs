@@ -10,6 +10,7 @@ use alloc::vec::Vec;
 
 use crate::model::{Key, RequestId};
 use crate::node_id::NodeId;
+use crate::replication::LogCommand;
 
 /// Something that a server can't do yet, with what it needs first.
 ///
@@ -38,6 +39,8 @@ pub struct Wait {
     pub noun: &'static str,
     /// The words beside the tally on the stage, such as `votes for milk`. If this is empty, the goal stands there.
     pub label: String,
+    /// Whether the answers are only about a no-op, which a scene may hide.
+    pub is_no_op: bool,
     /// The servers that have answered so far.
     pub answered: Vec<NodeId>,
     /// The requests that can't go on until the wait ends.
@@ -93,6 +96,7 @@ impl Wait {
             among: among.to_vec(),
             noun: "server",
             label: String::new(),
+            is_no_op: false,
             answered: Vec::new(),
             blocked: Blocked::Requests(Vec::new()),
             key: None,
@@ -112,6 +116,15 @@ impl Wait {
     pub fn counting(self, label: impl Into<String>) -> Self {
         Self {
             label: label.into(),
+            ..self
+        }
+    }
+
+    /// States the log entry that the answers are about.
+    #[must_use]
+    pub fn about(self, command: &LogCommand) -> Self {
+        Self {
+            is_no_op: *command == LogCommand::Noop,
             ..self
         }
     }

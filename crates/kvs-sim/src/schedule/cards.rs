@@ -61,6 +61,11 @@ impl CardChoices {
         self.fields.iter().any(|field| field == name)
     }
 
+    /// Whether the cards may show a field.
+    pub fn shows_field(&self, name: &str) -> bool {
+        self.fields.is_empty() || self.has_field(name)
+    }
+
     /// Whether the pictures may show a key.
     pub fn shows_key(&self, key: &str) -> bool {
         self.keys.is_empty() || self.keys.iter().any(|shown| shown.as_str() == key)

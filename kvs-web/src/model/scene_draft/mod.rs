@@ -15,7 +15,7 @@ use kvs_process::store::{Figure, Names};
 use kvs_process::time::Time;
 use kvs_search::explore::missing_expectation;
 use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
-use kvs_sim::schedule::{CodeChoice, SceneHeader, Schedule};
+use kvs_sim::schedule::{CodeChoice, FigurePlace, SceneHeader, Schedule};
 
 pub use self::cards::CardList;
 pub use self::edits::SceneEdits;
@@ -39,6 +39,8 @@ pub struct SceneDraft {
     pub figures: Vec<Figure>,
     /// The kinds of messages that servers handle in this run, whose code the scene can show.
     pub handled_kinds: Vec<String>,
+    /// The place of a figure that shares the frame with the stage. It isn't among the [edits](Self::edits).
+    pub shared_place: FigurePlace,
     edits: SceneEdits,
     /// The ID of each step.
     step_ids: Vec<StepId>,
@@ -103,6 +105,7 @@ impl SceneDraft {
             },
             figures,
             handled_kinds: code::handled_kinds(&at_end),
+            shared_place: FigurePlace::Automatic,
             edits,
             step_ids: remaining.into_iter().map(|index| ids[index]).collect(),
             is_detailed,
@@ -221,6 +224,9 @@ impl SceneDraft {
     /// Returns the scene in the schedule language.
     pub fn text(&self) -> String {
         let mut header = self.header.clone();
+        if header.figure.is_some() && !header.hides_stage() {
+            header.figure_place = self.shared_place;
+        }
         for name in self.idle_clients() {
             if !header.hidden.contains(&name) {
                 header.hidden.push(name);

@@ -7,7 +7,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
-use kvs_draw::figure::{Axis, FigureOptions, draw};
+use kvs_draw::figure::{Axis, FigureOptions, draw, draw_enlarged};
 use kvs_draw::stage::Point;
 use kvs_draw::{Selection, markup};
 use kvs_lesson::playthrough::Playthrough;
@@ -31,10 +31,6 @@ use crate::ui::pointer::position_in;
 
 /// A pressed pointer that moves farther than this is dragging, not clicking.
 const DRAG_THRESHOLD_PX: f64 = 4.0;
-
-/// A scene's figure of this width or more is enlarged, so that its smallest type has 13 pixels.
-const ZOOMED_WIDTH_MIN: f64 = 640.0;
-const ZOOM: f64 = 1.24;
 
 /// The SVG attribute with the time of a message, an operation or a fault, in microseconds.
 const TIME_ATTRIBUTE: &str = "data-go";
@@ -108,13 +104,7 @@ impl FigureCanvas {
             let mut pointer = self.pointer.borrow_mut();
             let stage_options = run.stage_options();
             let scene = run.playthrough();
-            // The style sheet stretches the picture to the width of its element.
-            let zoom = if scene.is_some() && width >= ZOOMED_WIDTH_MIN {
-                ZOOM
-            } else {
-                1.0
-            };
-            let (right, down) = pointer.spare.as_ref().map(|spare| spare.offset).unwrap_or_default();
+            let spare_drag = pointer.spare.as_ref().map(|spare| spare.offset).unwrap_or_default();
             let notes = scene
                 .map(|scene| scene.figure_notes(run.player.now()))
                 .unwrap_or_default();
@@ -126,10 +116,11 @@ impl FigureCanvas {
                 stated_guarantees: scene.map_or(&[], |playthrough| &playthrough.scene().guarantees),
                 hidden: &run.display.hidden,
                 cards: &stage_options.cards,
-                spare_drag: (!stage_options.is_locked).then_some((right / zoom, down / zoom)),
-                ..FigureOptions::new(width / zoom, height / zoom)
+                spare_drag: (!stage_options.is_locked).then_some(spare_drag),
+                ..FigureOptions::new(width, height)
             };
 
+            let draw = if scene.is_some() { draw_enlarged } else { draw };
             let mut drawing = draw(run.shown_figure(), &run.player, &options);
             if pointer.pressed_at.is_none() {
                 pointer.axis = drawing.axis;

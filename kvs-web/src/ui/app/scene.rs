@@ -158,7 +158,7 @@ impl<'a> SceneView<'a> {
 
         let picture = html! { <>
             if front == "figure" { { scene_people::row(self.ctx, self.run) } }
-            <div class="scene-panes" data-front={front} data-few={scene.has_few_servers().then_some("")}>
+            <div class="scene-panes" data-front={front} data-size={<&str>::from(scene.picture_size())}>
                 if has_stage { { parts.stage.view(parts) } }
                 if has_figure { { figures::frame(parts) } }
                 if !has_listing { { code::viewer(parts) } }

@@ -13,6 +13,7 @@ use kvs_lesson::playthrough::{RunDiagram, Success};
 use kvs_lesson::puzzle::{Attempt, Hint, Turn};
 use kvs_lesson::scene_words::{Mood, SceneWords};
 use kvs_lesson::words::describe_outcome;
+use kvs_process::model::Outcome;
 use kvs_process::store::Names;
 use yew::prelude::*;
 
@@ -204,12 +205,15 @@ fn move_buttons(attempt: &Attempt, offers: &[Offer], on_turn: &Callback<Turn>) -
     let mut clients = Vec::new();
     for client in config.client_ids() {
         let buttons = buttons_for(Some(client));
-        let outcome = runner.history().last_of(client).map(describe_outcome);
+        let last = runner.history().last_of(client);
+        let outcome = last.map(describe_outcome);
+        let reply = last.and_then(|last| last.ended.as_ref()).map(|ended| &ended.outcome);
+        let is_confirmed = matches!(reply, Some(Outcome::Ok(response)) if response.is_confirmation());
         if outcome.is_some() || !buttons.is_empty() {
             clients.push(html! {
                 <span class="board-person">
                     <b class={format!("f-{}", hue_of_client(config, client))}>{ names.name(client) }</b>
-                    <span>{ outcome }</span>{ for buttons }
+                    <span class={is_confirmed.then_some("confirmed")}>{ outcome }</span>{ for buttons }
                 </span>
             });
         }

@@ -6,7 +6,7 @@
 use std::ops::Range;
 
 use kvs_explain::rounds::pill_of;
-use kvs_player::Stamp;
+use kvs_player::{RecentWrites, Stamp};
 use kvs_process::client::{REDIRECTED, RETRIED};
 use kvs_process::message::{Message, Routine, Tone};
 use kvs_process::model::RequestId;
@@ -153,6 +153,12 @@ impl TracedFlight<'_> {
     pub(super) fn hue_of_client(&self, run: RunView<'_>) -> Option<Hue> {
         let mut hues = [self.from, self.to].into_iter().map(|node| run.hue_of(node));
         hues.find(|hue| *hue != Hue::None)
+    }
+
+    /// Returns the color of the client whose message this is, or whose write it carries.
+    pub(super) fn hue_of_owner(&self, run: RunView<'_>, writes: &RecentWrites<'_>) -> Option<Hue> {
+        let writer = || Some(run.hue_of(writes.write_in(self.message)?.client));
+        self.hue_of_client(run).or_else(writer)
     }
 
     /// Whether this is a message between servers that has no visible effect, and is neither lost nor a duplicate.

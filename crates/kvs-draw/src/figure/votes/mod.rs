@@ -91,15 +91,22 @@ impl GroupVotes {
 
         // A no-op that was chosen is not worth a column.
         rounds.retain(|round| !round.is_no_op() || round.count_yes(&voters) < majority(&voters));
-        rounds.drain(..rounds.len().saturating_sub(rounds_max));
         if run.hides_no_ops() {
-            // Replace the heading of each round that proposes a no-op, because the usual heading names the proposed
-            // value.
-            for round in rounds.iter_mut().filter(|round| round.is_no_op()) {
-                round.question = "accept?".into();
-            }
+            hide_no_ops(&mut rounds);
         }
+        rounds.drain(..rounds.len().saturating_sub(rounds_max));
         Some(Self { voters, rounds })
+    }
+}
+
+/// Leaves out the rounds about no-ops. If a ballot has proposed nothing else, they are its phase 2, and only lose the
+/// word.
+fn hide_no_ops(rounds: &mut Vec<VoteRound>) {
+    let with_values = rounds.iter().filter(|round| !round.is_no_op());
+    let ballots: Vec<_> = with_values.filter_map(VoteRound::proposing_ballot).collect();
+    rounds.retain(|round| !round.is_no_op() || round.proposing_ballot().is_none_or(|own| !ballots.contains(&own)));
+    for round in rounds.iter_mut().filter(|round| round.is_no_op()) {
+        round.question = "accept?".into();
     }
 }
 

@@ -127,6 +127,14 @@ impl VoteRound {
         }
     }
 
+    /// The ballot in which the round proposes a value, if it does.
+    pub(super) fn proposing_ballot(&self) -> Option<Ballot> {
+        match self.id {
+            RoundId::Accept(ballot, _) => Some(ballot),
+            _ => None,
+        }
+    }
+
     pub(super) fn stores_value(&self) -> bool {
         self.request.value().is_some()
     }

@@ -21,14 +21,14 @@ use self::grid::{Blocks, Grid};
 use self::ring::Pathfinder;
 pub(super) use self::route::Route;
 pub(super) use self::scale::{CROWN_EMS, CardShape, KEYS_MAX, Scale};
-use self::scale::{Detail, Needs, SCALES};
+use self::scale::{Detail, Needs, scales};
 pub(super) use self::seats::Seat;
 use self::seats::Seating;
 use super::view::ClusterView;
 use crate::geometry::{Area, Point, point};
 
-/// The stage is never laid out smaller than this in either direction.
-const SIZE_MIN: f64 = 240.0;
+/// The stage is never laid out smaller than this.
+const SIZE_MIN: Point = point(240.0, 140.0);
 /// On a stage that is larger than this, everything grows.
 const UNZOOMED_SIZE_MAX: Point = point(1180.0, 500.0);
 /// The room between the cards and the edge of the stage, for a wall and for the buttons on a card's border.
@@ -107,7 +107,8 @@ impl Layout {
     /// Lays out a stage of `width` by `height` pixels.
     pub(super) fn new(view: &ClusterView<'_>, width: f64, height: f64) -> Self {
         let zoom = (width / UNZOOMED_SIZE_MAX.x).min(height / UNZOOMED_SIZE_MAX.y).max(1.0);
-        let whole = Area::from_corner(Point::ORIGIN, width.max(SIZE_MIN) / zoom, height.max(SIZE_MIN) / zoom);
+        let size = point(width.max(SIZE_MIN.x), height.max(SIZE_MIN.y));
+        let whole = Area::from_corner(Point::ORIGIN, size.x / zoom, size.y / zoom);
         let mut usable = whole.shrunk(MARGIN);
         usable.top += CROWN_MARGIN;
         if view.options.shows_quorums {
@@ -274,7 +275,7 @@ impl Placer<'_> {
             let preferred = |scale: &Scale| self.in_grid(*scale, grids.get(..1)?);
             let wrapped = Blocks::wrapped(servers);
             let crammed = |scale: &Scale| self.in_grid(*scale, &wrapped);
-            let scales = |detail: Detail| SCALES.iter().filter(move |scale| scale.detail >= detail);
+            let scales = |detail: Detail| scales(self.view, detail);
 
             // A pattern that says nothing about the store is still better than cards that say nothing.
             let found = scales(Detail::Brief)

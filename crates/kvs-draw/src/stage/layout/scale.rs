@@ -29,8 +29,16 @@ pub(crate) const KEYS_MAX: usize = 6;
 /// How many of a store's own fields a card shows, unless the author chooses.
 const FIELDS_MAX: usize = 2;
 
+/// The scales that a scene tries first. Its cards have fewer rows, which leaves room for larger type.
+const SCENE_SCALES: &[Scale] = &[
+    Scale::new(18.0, 12.5, Detail::Ample, point(130.0, 70.0)),
+    Scale::new(18.0, 10.0, Detail::Ample, point(100.0, 60.0)),
+    Scale::new(16.0, 12.0, Detail::Ample, point(110.0, 60.0)),
+    Scale::new(16.0, 9.0, Detail::Full, point(70.0, 44.0)),
+];
+
 /// The scales to try, best first.
-pub(super) const SCALES: &[Scale] = &[
+const SCALES: &[Scale] = &[
     Scale::new(16.0, 13.5, Detail::Ample, point(140.0, 90.0)),
     Scale::new(15.0, 13.0, Detail::Ample, point(120.0, 80.0)),
     Scale::new(15.0, 12.5, Detail::Full, point(110.0, 64.0)),
@@ -52,6 +60,12 @@ pub(super) const SCALES: &[Scale] = &[
     Scale::new(11.0, 3.0, Detail::Name, point(20.0, 14.0)),
     Scale::new(FONT_SIZE_MIN, 3.0, Detail::Name, point(10.0, 8.0)),
 ];
+
+/// Iterates over the scales with at least this detail, best first.
+pub(super) fn scales(view: &ClusterView<'_>, detail: Detail) -> impl Iterator<Item = &'static Scale> + use<> {
+    let first = if view.options.is_scene { SCENE_SCALES } else { &[] };
+    first.iter().chain(SCALES).filter(move |scale| scale.detail >= detail)
+}
 
 /// One size of cards, with the room that messages need between them.
 #[derive(Clone, Copy, PartialEq)]
@@ -129,17 +143,21 @@ impl CardShape {
 pub(super) struct Needs {
     /// The width of the longest name, in ems.
     name_ems: f64,
-    /// The width of a typical term with its label, in ems. It is 0 if the role has no terms.
+    /// The width of a typical term with its label, in ems. It is 0 if the cards show no terms.
     term_ems: f64,
+    /// Whether the servers elect a leader for each term.
+    has_terms: bool,
     has_log: bool,
     has_values: bool,
-    /// Whether a scene uses only one key.
-    has_one_key: bool,
+    /// The most rows that the values of a scene can fill, if that is known.
+    value_lines_max: Option<usize>,
     /// The number of keys that the author has chosen.
     chosen_keys: usize,
     /// Whether other roles keep the log, which then matters more than the values.
     has_peers_with_log: bool,
     has_tally: bool,
+    /// Whether one line is enough for the tally, because it isn't a scene's subject.
+    is_tally_brief: bool,
     fields: usize,
     /// Whether the author of a scene has asked for those fields.
     are_fields_chosen: bool,
@@ -157,7 +175,10 @@ impl Needs {
         let names = peers.map(|other| text_width(view.name(*other), 1.0));
         let named = Self {
             name_ems: names.fold(0.0, f64::max),
-            has_one_key: view.options.key.is_some(),
+            value_lines_max: view
+                .options
+                .key_count
+                .map(|keys| keys.max(1) + spare_lines(view, server)),
             chosen_keys: view.options.cards.keys.len().min(KEYS_MAX),
             ..Self::default()
         };
@@ -198,7 +219,7 @@ impl Needs {
         let has_role = status.role.is_some_and(|role| role != ServerRole::Replica);
 
         let chosen = &view.options.cards.fields;
-        let shows = |row: &str| chosen.is_empty() || chosen.iter().any(|field| field == row);
+        let shows = |row: &str| view.options.cards.shows_field(row);
         let fields = if !chosen.is_empty() {
             let has_own_row = |field: &&String| ["term", "log", "values", "tally"].contains(&field.as_str());
             chosen.len() - chosen.iter().filter(has_own_row).count()
@@ -206,13 +227,21 @@ impl Needs {
             // Such a server's vote goes into the footer.
             0
         } else {
-            status.into_fields().len().min(FIELDS_MAX)
+            let fields = status.into_fields().into_iter();
+            let changing = fields.filter(|field| !view.options.idle_fields.contains(&field.name));
+            changing.count().min(FIELDS_MAX)
         };
         Self {
-            term_ems: if has_term { text_width("term 8", 1.0) } else { 0.0 },
+            term_ems: if has_term && shows("term") {
+                text_width("term 8", 1.0)
+            } else {
+                0.0
+            },
+            has_terms: has_term,
             has_log: has_log && shows("log"),
             has_values: self.has_values && shows("values"),
             has_tally: waits_for_peers && config.group_size() > 1 && (has_role || shows("tally")),
+            is_tally_brief: view.options.is_scene && !view.options.cards.has_field("tally") && (has_term || !has_log),
             fields,
             are_fields_chosen: !chosen.is_empty(),
             is_log_chosen: has_log && !chosen.is_empty() && shows("log"),
@@ -223,6 +252,14 @@ impl Needs {
     fn is_bare(&self) -> bool {
         !self.has_log && !self.has_values && !self.has_tally && self.fields == 0
     }
+}
+
+/// Returns how many rows a card needs besides one for each key: for a sibling, or for the note below a value.
+fn spare_lines(view: &ClusterView<'_>, server: NodeId) -> usize {
+    let node = view.player.first_world().node(server);
+    let has_siblings = node.as_server().is_some_and(|server| server.siblings().is_some());
+    let has_notes = view.config.sharding.is_some() || node.status().describe_version.is_some();
+    usize::from(has_siblings || has_notes || matches!(view.config.replication(), Replication::Gossip { .. }))
 }
 
 impl Scale {
@@ -267,8 +304,9 @@ impl Scale {
         }
         if needs.has_tally {
             // Without a leader, each entry of a log takes several exchanges.
-            let is_leaderless = needs.has_log && needs.term_ems == 0.0;
+            let is_leaderless = needs.has_log && !needs.has_terms;
             card.footer_lines = match self.detail {
+                _ if needs.is_tally_brief => 1,
                 Detail::Full | Detail::Ample if is_leaderless => 3,
                 Detail::Full | Detail::Ample => 2,
                 _ => 1,
@@ -276,7 +314,8 @@ impl Scale {
         }
         card.field_lines = needs.fields;
         if needs.has_values {
-            card.value_lines = self.value_lines(needs) + needs.extra_value_lines;
+            let lines = self.value_lines(needs) + needs.extra_value_lines;
+            card.value_lines = lines.min(needs.value_lines_max.unwrap_or(lines));
             if self.detail >= Detail::Full {
                 card.value_lines = card.value_lines.max(needs.chosen_keys);
             }
@@ -306,10 +345,10 @@ impl Scale {
         let has_other_rows = needs.has_log || needs.fields > 1;
         let is_small = self.font_size <= SMALL_CARD_FONT_SIZE;
         match self.detail {
-            Detail::Ample if has_other_rows && (needs.term_ems > 0.0 || !needs.has_log) => 2,
+            Detail::Ample if has_other_rows && (needs.has_terms || !needs.has_log) => 2,
             _ if has_other_rows => 1,
             _ if needs.has_peers_with_log && is_small => 1,
-            _ if needs.has_peers_with_log || needs.has_one_key => 2,
+            _ if needs.has_peers_with_log => 2,
             Detail::Ample | Detail::Full if !needs.has_tally && needs.fields == 0 && !is_small => 3,
             _ => 2,
         }

@@ -20,6 +20,10 @@ const ABREAST_WIDTH_MIN: f64 = 160.0;
 const NAME_WIDTH: f64 = 56.0;
 const NAME_HEIGHT: f64 = 22.0;
 const SPEECH_HEIGHT: f64 = 30.0;
+/// On a large seat, a result may take two lines of larger type.
+const LARGE_SPEECH_HEIGHT: f64 = 37.0;
+const LARGE_BESIDE_SHARE: f64 = 0.2;
+const SERVERS_WITH_LARGE_SEATS_MAX: usize = 4;
 const BUTTON_HEIGHT: f64 = 32.0;
 /// Buttons are stacked if they would be narrower than this side by side.
 const BUTTON_WIDTH_MIN: f64 = 62.0;
@@ -47,14 +51,23 @@ pub(super) struct Seating {
     size: Point,
 }
 
+impl ClusterView<'_> {
+    /// Whether the people get larger seats and type. They have fewer buttons in a scene, which leaves room for that.
+    pub(in crate::stage) fn has_large_people(&self) -> bool {
+        self.options.is_scene && self.servers.len() <= SERVERS_WITH_LARGE_SEATS_MAX
+    }
+}
+
 impl Seating {
     /// Seats the people along one edge of `area`. `whole` is the stage.
     pub(super) fn new(view: &ClusterView<'_>, area: Area, whole: Area) -> Self {
         let count = view.people.len() as f64;
-        let beside = seat_size(
-            view,
-            (BESIDE_SHARE * area.width()).clamp(BESIDE_WIDTH_MIN, BESIDE_WIDTH_MAX),
-        );
+        let share = if view.has_large_people() {
+            LARGE_BESIDE_SHARE
+        } else {
+            BESIDE_SHARE
+        };
+        let beside = seat_size(view, (share * area.width()).clamp(BESIDE_WIDTH_MIN, BESIDE_WIDTH_MAX));
         let fits_beside = count * (beside.y + SEAT_GAP) - SEAT_GAP <= area.height();
         let is_upward = whole.width() < BESIDE_STAGE_WIDTH_MIN || !fits_beside;
 
@@ -114,17 +127,18 @@ impl Seat {
     fn new(view: &ClusterView<'_>, client: NodeId, card: Area) -> Self {
         let inner = card.widened(-PADDING, -PADDING);
         let top = point(inner.left, card.top + GAP / 2.0);
+        let speech_height = speech_height(view);
         let (name, speech) = if card.width() >= ABREAST_WIDTH_MIN {
-            let row = Area::from_corner(top, inner.width(), SPEECH_HEIGHT);
+            let row = Area::from_corner(top, inner.width(), speech_height);
             (
-                Area::from_corner(top, NAME_WIDTH, SPEECH_HEIGHT),
+                Area::from_corner(top, NAME_WIDTH, speech_height),
                 row.widened(-NAME_WIDTH - GAP, 0.0),
             )
         } else {
             let name = Area::from_corner(top, inner.width(), NAME_HEIGHT);
             (
                 name,
-                Area::from_corner(point(inner.left, name.bottom), inner.width(), SPEECH_HEIGHT),
+                Area::from_corner(point(inner.left, name.bottom), inner.width(), speech_height),
             )
         };
 
@@ -157,7 +171,15 @@ fn seat_height(view: &ClusterView<'_>, client: NodeId, width: f64) -> f64 {
     let count = view.options.buttons_of(client).count();
     let rows = count.div_ceil(button_columns(count, width));
     let name = if width >= ABREAST_WIDTH_MIN { 0.0 } else { NAME_HEIGHT };
-    name + SPEECH_HEIGHT + rows as f64 * (BUTTON_HEIGHT + GAP) + PADDING
+    name + speech_height(view) + rows as f64 * (BUTTON_HEIGHT + GAP) + PADDING
+}
+
+fn speech_height(view: &ClusterView<'_>) -> f64 {
+    if view.has_large_people() {
+        LARGE_SPEECH_HEIGHT
+    } else {
+        SPEECH_HEIGHT
+    }
 }
 
 fn button_columns(count: usize, seat_width: f64) -> usize {

@@ -121,8 +121,7 @@ impl<'a> Card<'a> {
     /// Adds the sign for the server's part in a rumor. Returns the room `beside` the name that is left.
     fn add_rumor_sign(&mut self, mut beside: Area) -> Area {
         let Pen { view, server, shape } = self.pen;
-        let chosen = &view.options.cards.fields;
-        if chosen.iter().all(|field| field != CardChoices::RUMORS) && !chosen.is_empty() {
+        if !view.options.cards.shows_field(CardChoices::RUMORS) {
             return beside;
         }
         let Some(news) = view.rumor() else { return beside };
@@ -137,7 +136,7 @@ impl<'a> Card<'a> {
         let (at, taken) = self.place_of_sign(room, rumor::SIGN_EMS * shape.font_size);
         let sign = rumor::sign(state, rumor::hue(view, news), at, shape.font_size);
         self.elements.push(sign.key("rumor sign"));
-        if chosen.is_empty() {
+        if view.options.cards.fields.is_empty() {
             self.rumor_words = rumor::wordings(state);
         }
         beside.left += taken;

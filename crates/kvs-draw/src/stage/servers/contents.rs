@@ -10,6 +10,7 @@ use kvs_sim::words::term_words;
 use super::description::describe_activity;
 use super::values::{Values, hash_words};
 use crate::colors::{Hue, MUTED_HUE};
+use crate::hidden::hides_no_ops;
 use crate::stage::rumor::RumorState;
 use crate::stage::view::ClusterView;
 
@@ -88,6 +89,8 @@ impl<'a> Contents<'a> {
     /// Returns the ways to write the server's term, from the most detailed to the shortest.
     pub(super) fn term_words(&self) -> Vec<String> {
         let Some(status) = &self.status else { return Vec::new() };
+        let shows_term =
+            self.view.options.cards.shows_field("term") || self.view.config.role(self.id) == Role::Proposer;
         match (status.role, status.term) {
             (ServerRole::ViewService, _) => term_or_activity(status).into_iter().collect(),
             // A replica of Paxos only uses the ballot to find the leader.
@@ -95,8 +98,8 @@ impl<'a> Contents<'a> {
             (ServerRole::Acceptor, Some(Term::Ballot(ballot))) => {
                 vec![format!("promised {ballot}"), ballot.to_string()]
             }
-            (_, Some(term)) => vec![term_words(term), term.number()],
-            (_, None) => Vec::new(),
+            (_, Some(term)) if shows_term => vec![term_words(term), term.number()],
+            _ => Vec::new(),
         }
     }
 
@@ -187,13 +190,17 @@ impl<'a> Contents<'a> {
     pub(super) fn tallies(&self, count: usize) -> Vec<Tally> {
         let Some(server) = self.server else { return Vec::new() };
         let progress = self.view.player.progress();
-        match self.view.player.episode() {
+        let mut tallies: Vec<Tally> = match self.view.player.episode() {
             Some(episode) if progress <= episode.last_step => {
                 let tallies = episode.tallies_of(self.id, progress, self.view.recent_since, count);
                 tallies.into_iter().cloned().collect()
             }
             _ => Tally::of_first(&server.waits(self.id), self.id).into_iter().collect(),
+        };
+        if hides_no_ops(&self.view.options.hidden) {
+            tallies.retain(|tally| !tally.is_no_op);
         }
+        tallies
     }
 }
 

@@ -20,7 +20,7 @@ use crate::stage::view::ClusterView;
 const VALUE_LINES_MAX: usize = 3;
 /// The size of a card with a few rows, by which its font is chosen.
 const WIDTH_EMS: f64 = 9.5;
-const HEIGHT_EMS: f64 = 7.0;
+const HEIGHT_EMS: f64 = 6.6;
 
 /// A card whose contents have been drawn, but that has no place yet.
 pub(crate) struct ServerCard {

@@ -332,7 +332,10 @@ impl Values<'_> {
         let offered = self.server.status().into_fields();
         let wanted = &self.view.options.cards.fields;
         if wanted.is_empty() {
-            return offered.iter().map(|field| self.field_line(field)).collect();
+            let changing = offered
+                .iter()
+                .filter(|field| !self.view.options.idle_fields.contains(&field.name));
+            return changing.map(|field| self.field_line(field)).collect();
         }
         let line_of = |word: &String| match offered.iter().find(|field| field.is_named(word)) {
             Some(field) => Some(self.field_line(field)),

@@ -32,7 +32,7 @@ const RUN_UPS: [f64; 3] = [36.0, 22.0, 10.0];
 /// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross there.
 pub(super) const CUT_POSITION: f64 = 0.41;
 const BUTTON_SIZE: Point = point(38.0, 18.0);
-const BUTTON_FONT_SIZE: f64 = 11.5;
+const BUTTON_FONT_SIZE: f64 = 13.0;
 /// How far the clickable area extends beyond the button.
 const BUTTON_HIT_MARGIN: f64 = 9.0;
 

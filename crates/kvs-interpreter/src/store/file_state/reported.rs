@@ -61,6 +61,7 @@ impl ReportedWait {
             among: self.among,
             noun: intern(&self.noun)?,
             label: shortened(&self.label, TEXT_MAX),
+            is_no_op: false,
             answered: Vec::new(),
             blocked: self.blocked.map_or(Blocked::All, Blocked::Requests),
             reason: intern(&self.reason)?,

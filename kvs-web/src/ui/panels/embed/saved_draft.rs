@@ -2,12 +2,21 @@
 
 use std::cell::{Cell, RefCell};
 
+use kvs_sim::schedule::FigurePlace;
+
 use crate::model::guide::GuidedPlayer;
 use crate::model::scene_draft::{CardList, SceneDraft, SceneEdits};
 use crate::ui::saved::{Area, Entry};
 
 /// The key of the text in "A scene as text", which is stored as it is.
 const TEXT_KEY: &str = "kvs-zoo/draft/schedule";
+
+/// The choices for the picture in front, each with the name under which it is stored, and its label.
+pub(super) const FIRST_VIEWS: [(&str, FigurePlace, &str); 3] = [
+    ("automatic", FigurePlace::Automatic, "Whichever suits the moment"),
+    ("figure", FigurePlace::First, "The figure"),
+    ("stage", FigurePlace::Second, "The servers"),
+];
 
 /// The author's work on a scene. Each change is saved at once.
 pub(super) struct SavedDraft {
@@ -40,6 +49,7 @@ impl SavedDraft {
             for list in CardList::ALL {
                 scene.set_cards(list, &draft.card_text(list));
             }
+            scene.shared_place = place_named(&Area::Session.get(&first_view_key(store)).unwrap_or_default());
         }
         draft
     }
@@ -55,6 +65,15 @@ impl SavedDraft {
         let is_saved = Area::Session.set(&cards_key(&self.store, list), &text);
         self.has_failed_to_save.set(!is_saved);
         self.card_texts.borrow_mut()[list as usize] = text;
+    }
+
+    /// Chooses one of the [`FIRST_VIEWS`] by its name.
+    pub(super) fn set_first_view(&self, name: &str) {
+        if let Some(scene) = self.scene.borrow_mut().as_mut() {
+            scene.shared_place = place_named(name);
+        }
+        let is_saved = Area::Session.set(&first_view_key(&self.store), name);
+        self.has_failed_to_save.set(!is_saved);
     }
 
     pub(super) fn edits(&self) -> SceneEdits {
@@ -92,4 +111,13 @@ impl SavedDraft {
 /// Returns the key of a list's text, which is stored as it is.
 fn cards_key(store: &str, list: CardList) -> String {
     format!("kvs-zoo/draft/cards/{store}/{}", list.name())
+}
+
+fn first_view_key(store: &str) -> String {
+    format!("kvs-zoo/draft/first-view/{store}")
+}
+
+fn place_named(name: &str) -> FigurePlace {
+    let view = FIRST_VIEWS.into_iter().find(|(known, ..)| *known == name);
+    view.map(|(_, place, _)| place).unwrap_or_default()
 }

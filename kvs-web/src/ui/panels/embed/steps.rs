@@ -8,7 +8,7 @@ use kvs_sim::schedule::{CardChoices, CodeChoice};
 use yew::functional::UseForceUpdateHandle;
 use yew::prelude::*;
 
-use super::saved_draft::SavedDraft;
+use super::saved_draft::{FIRST_VIEWS, SavedDraft};
 use super::storage_warning;
 use crate::model::scene_draft::{CardList, SceneDraft};
 use crate::ui::panels::field_value;
@@ -93,6 +93,7 @@ impl Form {
                         oninput={on_title} />
                 </label>
                 { self.picture_field(draft) }
+                if header.figure.is_some() && !header.hides_stage() { { self.first_view_field(draft) } }
                 if !header.hides_stage() { { self.code_field(draft) } }
             </div>
             <div class="fields">{ for CardList::ALL.map(|list| self.card_field(draft, list)) }</div>
@@ -127,6 +128,18 @@ impl Form {
                 </select>
             </label>
         }
+    }
+
+    fn first_view_field(&self, draft: &SceneDraft) -> Html {
+        let form = self.clone();
+        let onchange = move |event: Event| {
+            form.draft.set_first_view(&field_value(&event));
+            form.redraw.force_update();
+        };
+        let options = FIRST_VIEWS.map(|(value, place, label)| {
+            html! { <option {value} selected={place == draft.shared_place}>{ label }</option> }
+        });
+        html! { <label>{ "In front" }<select data-testid="scene-front" {onchange}>{ for options }</select></label> }
     }
 
     /// Renders the field for one of the lists that decide about the servers' cards.

@@ -36,6 +36,7 @@ impl CodeTools {
         let view = session.view();
         let replicas = view.map_or(&[][..], |view| &view.replicas);
         let names: Vec<&str> = replicas.iter().map(|replica| replica.name.as_str()).collect();
+        let is_won = view.is_some_and(|view| view.is_won);
         let cards = replicas.iter().enumerate();
         let cards = cards.map(|(index, replica)| self.replica_card(index, replica, session, clients));
         let inboxes = replicas.iter().map(|replica| {
@@ -57,7 +58,7 @@ impl CodeTools {
                             { view.map(|view| Html::from_html_unchecked(view.svg.clone().into())) }
                         }
                     </div>
-                    <div class="lattice-inboxes">{ for inboxes }</div>
+                    <div class={classes!("lattice-inboxes", is_won.then_some("won"))}>{ for inboxes }</div>
                 </div>
             </div>
         }
@@ -95,7 +96,12 @@ impl CodeTools {
 
     fn move_button(&self, button: &ReplicaButton, words: Html, session: &LatticeSession) -> Html {
         let action = button.action;
-        let class = (session.hint() == Some(action)).then_some("hinted");
+        let first_button = session.view().and_then(|view| view.replicas.first()?.updates.first());
+        let is_opening_move = session.moves().is_empty() && session.hint().is_none() && first_button == Some(button);
+        let class = classes!(
+            (session.hint() == Some(action)).then_some("hinted"),
+            is_opening_move.then_some("primary")
+        );
         html! {
             <button {class} title={button.description.clone()} disabled={session.is_full()}
                 onclick={self.on_click(move || ToolMsg::MakeMove(action))}>{ words }</button>

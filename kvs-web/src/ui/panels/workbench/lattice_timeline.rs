@@ -13,6 +13,7 @@ const CALL_CHARS_MAX: usize = 28;
 pub(super) fn timeline(events: &[TimelineEvent], names: &[&str]) -> Html {
     html! {
         <div class="lattice-timeline" data-testid="timeline" role="group" aria-label="The timeline" tabindex="0">
+            if events.is_empty() { <p>{ "Press a button on a card. Then deliver that replica's gossip." }</p> }
             <ol>{ for events.iter().map(|event| list_item(event, names)) }</ol>
         </div>
     }
@@ -47,14 +48,15 @@ fn list_item(event: &TimelineEvent, names: &[&str]) -> Html {
                 .map_or("takes it".into(), |mine| merge_words(mine, theirs));
             let class = classes!("lattice-arrow", (*from > event.replica).then_some("backward"));
             let remark = if *crosses { "earlier: " } else { "" };
-            let message = html! { <>
+            let message = html! {
                 <div {class} data-first={event.replica.min(*from).to_string()}
-                    data-last={event.replica.max(*from).to_string()}></div>
-                <span class="lattice-pill" data-lane={from.to_string()}>
-                    <span class="sr-only">{ format!("From {}: ", names[*from]) }</span>
-                    { remark }{ theirs.operand() }
-                </span>
-            </> };
+                    data-last={event.replica.max(*from).to_string()}>
+                    <span class="lattice-pill">
+                        <span class="sr-only">{ format!("From {}: ", names[*from]) }</span>
+                        { remark }{ theirs.operand() }
+                    </span>
+                </div>
+            };
             (None, input, message)
         }
     };

@@ -1,11 +1,11 @@
 //! The messages of a [diagram of moves](super), as arrows.
 //!
-//! An arrow has the color of the client that sends or receives the message, or else of the message's term or ballot.
+//! An arrow has the color of the client whose message or write it is, or else of the message's term or ballot.
 //! Its pill has the message's name in the code, because a puzzle stands beside a listing.
 
 use std::cmp::Reverse;
 
-use kvs_player::Stamp;
+use kvs_player::{RecentWrites, Stamp};
 use kvs_process::message::RoundId;
 use kvs_process::process::NodeId;
 use kvs_process::status::{FieldValue, Term};
@@ -31,6 +31,7 @@ pub(super) struct Deliveries<'a> {
     pub(super) run: RunView<'a>,
     pub(super) grid: &'a Grid,
     pub(super) contents: &'a Contents<'a>,
+    pub(super) writes: &'a RecentWrites<'a>,
 }
 
 impl<'a> Deliveries<'a> {
@@ -77,7 +78,9 @@ impl<'a> Deliveries<'a> {
     }
 
     fn delivered(&self, flight: &'a TracedFlight<'a>, moves: &MoveOptions) -> Option<(Arrow<'a>, String)> {
-        let Self { run, grid, contents } = *self;
+        let Self {
+            run, grid, contents, ..
+        } = *self;
         let arrival = flight.ended.filter(|ended| grid.shows(*ended))?;
         let (sender, receiver) = (grid.across(flight.from)?, grid.across(flight.to)?);
         let direction = (receiver - sender).signum();
@@ -105,7 +108,10 @@ impl<'a> Deliveries<'a> {
                 to: grid.point_at(grid.along(arrival), tip),
             },
             form,
-            hue: flight.hue_of_client(run).or(term.map(hue_of_term)).unwrap_or(MUTED_HUE),
+            hue: flight
+                .hue_of_owner(run, self.writes)
+                .or(term.map(hue_of_term))
+                .unwrap_or(MUTED_HUE),
         };
         Some((arrow, self.words(flight, arrival, term)))
     }
@@ -179,7 +185,9 @@ impl<'a> Deliveries<'a> {
 
     /// Returns the beginning of an arrow, which ends in a cross unless the message may still arrive.
     fn undelivered(&self, flight: &'a TracedFlight<'a>) -> Option<(Arrow<'a>, String)> {
-        let Self { run, grid, contents } = *self;
+        let Self {
+            run, grid, contents, ..
+        } = *self;
         let is_latest = flight.loss.is_none() && flight.sent.time >= grid.now.time;
         let is_repelled = run.options.circle.is_some_and(|circle| circle.tone == CircleTone::Good);
         if (is_latest && !is_repelled) || !grid.shows(flight.sent) {

@@ -6,6 +6,7 @@
 //!
 //! [`Controls`] lists what can be pressed, and [`Inboxes`] draws it.
 
+use kvs_player::RecentWrites;
 use kvs_process::process::NodeId;
 use kvs_search::moves::MoveInput;
 
@@ -23,11 +24,11 @@ use crate::geometry::{Area, Point, point};
 use crate::text::wrapped;
 
 /// The width of an inbox at the end of a horizontal line.
-pub(super) const WIDTH: f64 = 184.0;
-pub(super) const TITLE_HEIGHT: f64 = 24.0;
+pub(super) const WIDTH: f64 = 148.0;
+pub(super) const TITLE_HEIGHT: f64 = 22.0;
 
 /// The height of a clickable message or a button in a wide figure.
-pub(super) const MOUSE_TARGET_HEIGHT: f64 = 34.0;
+const MOUSE_TARGET_HEIGHT: f64 = 32.0;
 /// The height of a clickable message or a button in a narrow figure, which is likely to be on a touch screen.
 pub(super) const TOUCH_TARGET_HEIGHT: f64 = 40.0;
 const BUTTON_CORNER_RADIUS: f64 = 8.0;
@@ -150,6 +151,7 @@ pub(super) struct Inboxes<'a> {
     pub(super) grid: &'a Grid,
     pub(super) controls: &'a Controls,
     pub(super) flights: &'a [TracedFlight<'a>],
+    pub(super) writes: &'a RecentWrites<'a>,
 }
 
 impl Inboxes<'_> {
@@ -191,7 +193,7 @@ impl Inboxes<'_> {
                 MUTED_HUE
             } else {
                 flight
-                    .hue_of_client(self.run)
+                    .hue_of_owner(self.run, self.writes)
                     .or(message.term.map(hue_of_term))
                     .unwrap_or_default()
             };

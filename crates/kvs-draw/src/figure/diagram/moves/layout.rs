@@ -8,7 +8,7 @@ use kvs_process::process::NodeId;
 
 use super::MoveOptions;
 use super::columns::{MoveColumns, VERTICAL_SPACING};
-use super::inbox::{self, ButtonPlacement, LineEnd, MOUSE_TARGET_HEIGHT, TOUCH_TARGET_HEIGHT};
+use super::inbox::{self, ButtonPlacement, LineEnd, TOUCH_TARGET_HEIGHT};
 use crate::figure::RunView;
 use crate::figure::canvas::{LINE, MARGIN};
 use crate::figure::diagram::Axis;
@@ -20,7 +20,7 @@ use crate::figure::diagram::signs::SIGN_RADIUS;
 use crate::geometry::{Area, Extent, point};
 
 /// The room below horizontal lines, which holds the numbers of the moves.
-pub(super) const FOOTER_HEIGHT: f64 = 24.0;
+pub(super) const FOOTER_HEIGHT: f64 = 18.0;
 /// The distance from the latest move to the line that shows the current moment. It keeps the line clear of that move's
 /// icon.
 const NOW_OFFSET: f64 = 1.4 * SIGN_RADIUS;
@@ -30,17 +30,18 @@ const CARD_PADDING: f64 = 6.0;
 const CARD_MARGIN: f64 = 2.0;
 
 /// In a figure narrower than this, the lines are vertical.
-const HORIZONTAL_WIDTH_MIN: f64 = 660.0;
-const HORIZONTAL_PITCH_MIN: f64 = 76.0;
+const HORIZONTAL_WIDTH_MIN: f64 = 530.0;
+const HORIZONTAL_PITCH_MIN: f64 = 62.0;
 /// The gap between a horizontal line and the inbox at its end.
 const HORIZONTAL_END_GAP: f64 = 3.0 * MARGIN;
-/// A figure wider than this has room for cards of [`WIDE_CARD_WIDTH`].
-const WIDE_FIGURE_WIDTH: f64 = 1.3 * HORIZONTAL_WIDTH_MIN;
-const WIDE_CARD_WIDTH: f64 = 1.15 * cards::WIDTH;
+/// The share of the figure's width that the fields of a card take, up to [`cards::WIDTH`].
+const CARD_SHARE: f64 = 0.27;
 /// The maximum number of horizontal lines for which buttons go below a card's fields. With more lines, they go beside
 /// the fields to save height.
 const LINES_WITH_BUTTONS_BELOW_MAX: usize = 3;
-const BUTTON_COLUMN_WIDTH: f64 = 72.0;
+/// The height of the buttons below the fields, if the lines are horizontal.
+const BUTTON_HEIGHT: f64 = 25.0;
+const BUTTON_COLUMN_WIDTH: f64 = 58.0;
 
 /// Vertical lines are at least this long, even if the figure then exceeds the available height.
 const VERTICAL_LENGTH_MIN: f64 = 90.0;
@@ -96,7 +97,7 @@ impl ButtonPlacement {
                 ..inner
             },
             Self::BelowFields | Self::Nowhere => Area {
-                top: inner.bottom - MOUSE_TARGET_HEIGHT,
+                top: inner.bottom - BUTTON_HEIGHT,
                 ..inner
             },
         }
@@ -172,17 +173,10 @@ impl Planner<'_> {
         } else if contents.nodes.len() > LINES_WITH_BUTTONS_BELOW_MAX {
             (ButtonPlacement::BesideFields, point(BUTTON_COLUMN_WIDTH, 0.0))
         } else {
-            (
-                ButtonPlacement::BelowFields,
-                point(0.0, MOUSE_TARGET_HEIGHT + CARD_PADDING),
-            )
+            (ButtonPlacement::BelowFields, point(0.0, BUTTON_HEIGHT + CARD_PADDING))
         };
 
-        let fields_width = if width > WIDE_FIGURE_WIDTH {
-            WIDE_CARD_WIDTH
-        } else {
-            cards::WIDTH
-        };
+        let fields_width = (CARD_SHARE * width).min(cards::WIDTH);
         let room = (run.options.height - HEADER_HEIGHT - FOOTER_HEIGHT) / self.line_count();
         let cards = Cards::new(
             run,

@@ -13,7 +13,7 @@ mod remarks;
 mod ruler;
 mod selection;
 
-use kvs_player::RecordedState;
+use kvs_player::{RecentWrites, RecordedState};
 use kvs_process::time::Time;
 use kvs_sim::schedule::TimerButton;
 
@@ -74,6 +74,7 @@ pub(super) fn draw(
             grid: &grid,
             controls,
             flights: &contents.events.flights,
+            writes: &RecentWrites::new(run.player),
         };
         for &node in &contents.nodes {
             inboxes.draw(canvas, node, &line_ends.of(&grid, node));
@@ -99,7 +100,12 @@ fn draw_events(
     for band in &contents.bands {
         band.draw(grid, canvas);
     }
-    let deliveries = Deliveries { run, grid, contents };
+    let deliveries = Deliveries {
+        run,
+        grid,
+        contents,
+        writes: &RecentWrites::new(run.player),
+    };
     let arrows = deliveries.arrows(moves);
     for (arrow, _) in &arrows {
         arrow.draw(canvas);

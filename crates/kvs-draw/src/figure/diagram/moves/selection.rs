@@ -15,6 +15,8 @@ use crate::figure::faults::describe_clock;
 
 /// The most messages that arrive in a move which is drawn at its full size.
 const EXCHANGE_LEN_MAX: usize = 4;
+/// The most moves in a setup that is drawn at its full size.
+const SHORT_SETUP_LEN_MAX: usize = 14;
 /// The label of a button that says no more than the icon of a clock.
 const PLAIN_TIMEOUT: &str = "time out";
 
@@ -62,15 +64,24 @@ pub(super) fn deliveries<'a>(contents: &'a Contents<'a>) -> impl Iterator<Item =
     })
 }
 
-/// Whether the reader has had little part in the move at this time: the puzzle has made it to complete her win, or it
-/// has set off a long exchange. Such a move gets less room, and faint arrows.
+/// Whether the reader has had little part in the move at this time: it belongs to a long setup, the puzzle has made it
+/// to complete her win, or it has set off a long exchange. Such a move gets less room, and faint arrows.
 pub(super) fn plays_by_itself(time: Time, run: RunView<'_>, contents: &Contents<'_>, moves: &MoveOptions) -> bool {
     // In the debugger, any message may be the one that the reader is looking for.
     if run.options.mode.is_debugger() {
         return false;
     }
     let ending = &moves.instants[moves.instants.len() - moves.ending_moves..];
-    ending.first().is_some_and(|first| time >= *first) || is_long_exchange(time, contents)
+    ending.first().is_some_and(|first| time >= *first)
+        || is_in_long_setup(time, run, moves)
+        || is_long_exchange(time, contents)
+}
+
+/// Whether a move is one of many in a setup that is over. In a file, there is no other moment at which to see it.
+fn is_in_long_setup(time: Time, run: RunView<'_>, moves: &MoveOptions) -> bool {
+    let setup = &moves.instants[..moves.setup_moves];
+    let is_past = setup.last().is_some_and(|end| time <= *end && *end <= run.now().time);
+    is_past && setup.len() > SHORT_SETUP_LEN_MAX && !run.options.mode.is_file()
 }
 
 /// Whether so many messages arrive at this time that they can't all be labeled.

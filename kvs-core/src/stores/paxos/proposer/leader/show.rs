@@ -38,7 +38,8 @@ impl Leader {
                 blocked.extend(self.queue.iter().map(|request| request.id));
             }
             let wait = acceptors_wait(&self.config, &self.cluster, format!("commit slot {slot}"), WHY_VOTES)
-                .counting(format!("votes for {}", proposal.command.gist()));
+                .counting(format!("votes for {}", proposal.command.gist()))
+                .about(&proposal.command);
             waits.push(wait.answered_by(proposal.votes.voters()).blocking(blocked));
         }
         waits
