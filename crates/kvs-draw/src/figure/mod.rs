@@ -209,16 +209,28 @@ pub fn draw(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Dra
     }
 }
 
-/// Like [`draw`], but in larger type, as far as the width allows. The drawing has no [axis](Drawing::axis).
+/// Like [`draw`], but in larger type, as far as the room allows. The drawing has no [axis](Drawing::axis).
 pub fn draw_enlarged(figure: Figure, player: &Player, options: &FigureOptions<'_>) -> Drawing {
-    let zoom = (options.width / ZOOMED_WIDTH_MIN).clamp(1.0, ZOOM_MAX);
-    let in_units = FigureOptions {
-        width: options.width / zoom,
-        height: options.height / zoom,
-        spare_drag: options.spare_drag.map(|(right, down)| (right / zoom, down / zoom)),
-        ..*options
+    let mut zoom = (options.width / ZOOMED_WIDTH_MIN).clamp(1.0, ZOOM_MAX);
+    // Some figures stretch their rows to the height, so a second attempt must not get more of it.
+    let height_in_units = options.height / zoom;
+    let draw_at = |zoom: f64| {
+        let in_units = FigureOptions {
+            width: options.width / zoom,
+            height: height_in_units,
+            spare_drag: options.spare_drag.map(|(right, down)| (right / zoom, down / zoom)),
+            ..*options
+        };
+        draw(figure, player, &in_units)
     };
-    let mut drawing = draw(figure, player, &in_units);
+    let mut drawing = draw_at(zoom);
+
+    // A figure that grows with time has to scroll anyway.
+    let grows = matches!(figure, Figure::Time | Figure::Lanes) && options.moves.is_none();
+    if zoom * drawing.height > options.height + 1.0 && zoom > 1.0 && !grows {
+        zoom = (options.height / drawing.height).max(1.0);
+        drawing = draw_at(zoom);
+    }
 
     let height = zoom * drawing.height;
     let attributes = &mut drawing.root.attributes;

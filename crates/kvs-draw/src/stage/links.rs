@@ -13,12 +13,12 @@ use super::frame::Frame;
 use super::labels::{Labels, Reach};
 use super::layout::{Layout, is_chain};
 use super::offers;
-use super::shapes::{TabStop, button, path, polyline, sign};
+use super::shapes::{CROSS_PATH, TabStop, button, path, polyline, sign};
 use super::style::{Class, Styled};
 use super::view::ClusterView;
 use super::walls::CUT_POSITION;
 use crate::Selection;
-use crate::geometry::{Area, Segment};
+use crate::geometry::{Area, Segment, point};
 use crate::markup::{Element, element};
 
 /// How many of the latest trace entries are searched for the server that a client has last dealt with.
@@ -142,11 +142,14 @@ fn draw_link(frame: &Frame<'_>, (a, b): (NodeId, NodeId), tab_stop: TabStop, lab
     let name = format!("{}-{}", view.name(a), view.name(b));
     let is_hinted = mark.is_none() && view.marks_cut((a, b));
     let is_lit = *frame.highlight == Highlight::Link(a, b) || frame.selection == Selection::Link(a, b) || is_hinted;
+    // Where links share their lanes, a mark on one would seem to cut them all.
+    let is_walled = frame.walls.is_between(a, b);
+    let is_crossed_out = is_walled && view.is_small_scene() && !frame.layout.shares_lanes();
     let mut link = element("g")
         .key(name.clone())
         .class(Class::Link)
         .class(if mark.is_some() { Class::Cut } else { Class::Up })
-        .class_if(frame.walls.is_between(a, b), Class::Walled)
+        .class_if(is_walled && !is_crossed_out, Class::Walled)
         .class_if(is_lit, Class::Lit)
         .class_if(
             frame.anomaly.is_some_and(|anomaly| anomaly.involves_link(a, b)),
@@ -162,10 +165,14 @@ fn draw_link(frame: &Frame<'_>, (a, b): (NodeId, NodeId), tab_stop: TabStop, lab
         link = link.class(Class::Client).hue(view.hue_of(b));
     }
     if let Some((shape, direction)) = mark
-        && !frame.walls.is_between(a, b)
+        && !is_walled
     {
         labels.reserve(Area::around(route.at(bar_distance), MARK_SIZE, MARK_SIZE));
         link = link.child(sign(Class::Bar, shape, route.at(bar_distance), direction));
+    }
+    if is_crossed_out {
+        let at = route.at(frame.walls.stop(a, b, &route));
+        link = link.child(sign(Class::Cross, CROSS_PATH, at, point(1.0, 0.0)));
     }
 
     let effect = match mark {

@@ -18,7 +18,7 @@ const ICON_WIDTH: f64 = 16.0;
 const VISITOR_SCALE: f64 = 0.42;
 const NAME_FONT_SIZE: f64 = 14.0;
 const FONT_SIZE: f64 = 13.0;
-/// How much larger the type is on a large seat.
+/// How much larger the type is in a small scene.
 const LARGE_FONT_GAIN: f64 = 2.0;
 const CARD_RADIUS: f64 = 9.0;
 const CORNER_RADIUS: f64 = 6.0;
@@ -68,7 +68,7 @@ fn draw_person(frame: &Frame<'_>, seat: &Seat) -> Element {
 }
 
 fn font_gain(frame: &Frame<'_>) -> f64 {
-    if frame.view.has_large_people() {
+    if frame.view.is_small_scene() {
         LARGE_FONT_GAIN
     } else {
         0.0

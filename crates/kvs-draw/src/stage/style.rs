@@ -64,6 +64,8 @@ pub(super) enum Class {
     Bar,
     Body,
     Cross,
+    Paper,
+    Tint,
     Disc,
     Glow,
     Head,

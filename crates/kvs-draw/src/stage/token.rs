@@ -41,6 +41,14 @@ impl Token {
         }
     }
 
+    /// Like [`pill`](Self::pill), but only tinted, for a message that lies in the past.
+    pub(crate) fn pale_pill(words: String, hue: Hue, tone: Tone) -> Self {
+        Self {
+            fill: if tone == Tone::No { Class::Hollow } else { Class::Past },
+            ..Self::solid(words, hue)
+        }
+    }
+
     /// Creates the cell of something that is stored. It is tinted if that is final.
     pub(crate) fn cell(words: String, hue: Hue, is_final: bool) -> Self {
         Self {
@@ -96,6 +104,10 @@ impl Token {
             let cell = || rect(Class::Cell, area, CELL_RADIUS);
             let tint = (self.fill == Class::Final).then(|| cell().class(Class::Final));
             return token.child(cell()).children(tint).child(words);
+        }
+        if self.fill == Class::Past {
+            let body = |class| rect(class, area, area.height() / 2.0);
+            return token.child(body(Class::Paper)).child(body(Class::Tint)).child(words);
         }
         let radius = if self.fill == Class::Remark {
             NOTE_RADIUS

@@ -21,6 +21,7 @@ use crate::keyspace::{KeyMove, Keyspace};
 
 /// For how much simulated time a change is highlighted, if the run isn't played in rounds.
 const GLOW_TIME: Span = Span::from_ms(60);
+const SMALL_SCENE_SERVERS_MAX: usize = 4;
 
 /// The current moment of a run, whatever the size of the picture.
 pub(super) struct ClusterView<'a> {
@@ -81,6 +82,11 @@ impl<'a> ClusterView<'a> {
     /// Shows the servers of another moment than the player's.
     pub(super) fn in_world(self, world: &'a World) -> Self {
         Self { world, ..self }
+    }
+
+    /// Whether this is a scene with so few servers that everything can be larger.
+    pub(super) fn is_small_scene(&self) -> bool {
+        self.options.is_scene && self.servers.len() <= SMALL_SCENE_SERVERS_MAX
     }
 
     /// Returns the nodes that are shown, in the order of their IDs.

@@ -54,7 +54,7 @@ options! {
         #[option(SAFETY.named("state-transfer", "Transfer state").marked(JOINED_WITHOUT_STATE))]
         pub transfers_state: bool = true,
         /// How reads are answered. They can go through the backups, as writes do. Reads from the primary's memory can
-        /// be stale after a view change.
+        /// be stale after a view change. In a chain, it is the tail that answers from its memory.
         #[option(SAFETY.named("primary-reads", "Reads").marked(READ_FROM_MEMORY))]
         pub reads: Reads = Reads::InOrder,
         /// Which server in a chain replies to writes: the tail, which gets each write last, or the head, which replies

@@ -42,6 +42,7 @@ pub(super) struct ArrowLabel {
     pub(super) wordings: Vec<String>,
     /// Whether the pill may cover other arrows.
     pub(super) is_needed: bool,
+    pub(super) is_pale: bool,
 }
 
 impl ArrowLabel {
@@ -49,6 +50,7 @@ impl ArrowLabel {
         Self {
             wordings: vec![text],
             is_needed,
+            is_pale: false,
         }
     }
 
@@ -88,12 +90,8 @@ impl Arrow<'_> {
     /// Returns whether it has found room.
     pub(super) fn label(&self, grid: &Grid, canvas: &mut Canvas, label: &ArrowLabel) -> bool {
         let tone = self.flight.tone();
-        let pills = || {
-            label
-                .wordings
-                .iter()
-                .map(|words| Token::pill(words.clone(), self.hue, tone))
-        };
+        let pill = if label.is_pale { Token::pale_pill } else { Token::pill };
+        let pills = || label.wordings.iter().map(|words| pill(words.clone(), self.hue, tone));
         let is_between_lines = |middle: &Point| grid.distance_to_nearest_line(*middle) > LABEL_OFFSET;
         let mut on_arrow = PILL_FRACTIONS.map(|fraction| self.line.at(fraction)).to_vec();
         on_arrow.retain(is_between_lines);

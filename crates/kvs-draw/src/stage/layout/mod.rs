@@ -31,6 +31,10 @@ use crate::geometry::{Area, Point, point};
 const SIZE_MIN: Point = point(240.0, 140.0);
 /// On a stage that is larger than this, everything grows.
 const UNZOOMED_SIZE_MAX: Point = point(1180.0, 500.0);
+/// The same for a scene with few servers.
+const UNZOOMED_SCENE_SIZE_MAX: Point = point(860.0, 330.0);
+/// The extra room in such a scene, which keeps a wall and a note clear of the frame.
+const SCENE_MARGIN: f64 = 4.0;
 /// The room between the cards and the edge of the stage, for a wall and for the buttons on a card's border.
 const MARGIN: f64 = 9.0;
 /// The extra room above the servers, for crowns.
@@ -106,7 +110,13 @@ struct Placer<'a> {
 impl Layout {
     /// Lays out a stage of `width` by `height` pixels.
     pub(super) fn new(view: &ClusterView<'_>, width: f64, height: f64) -> Self {
-        let zoom = (width / UNZOOMED_SIZE_MAX.x).min(height / UNZOOMED_SIZE_MAX.y).max(1.0);
+        let is_small_scene = view.is_small_scene();
+        let unzoomed = if is_small_scene {
+            UNZOOMED_SCENE_SIZE_MAX
+        } else {
+            UNZOOMED_SIZE_MAX
+        };
+        let zoom = (width / unzoomed.x).min(height / unzoomed.y).max(1.0);
         let size = point(width.max(SIZE_MIN.x), height.max(SIZE_MIN.y));
         let whole = Area::from_corner(Point::ORIGIN, size.x / zoom, size.y / zoom);
         let mut usable = whole.shrunk(MARGIN);
@@ -114,6 +124,11 @@ impl Layout {
         if view.options.shows_quorums {
             usable = usable.widened(-QUORUM_MARGIN, -QUORUM_MARGIN);
             usable.top += QUORUM_LABEL_HEIGHT;
+        }
+        if is_small_scene && view.servers.len() > 1 {
+            usable = usable.widened(-SCENE_MARGIN, -SCENE_MARGIN);
+            usable.top += SCENE_MARGIN;
+            usable.bottom -= SCENE_MARGIN;
         }
         if whole.width() >= WIDE_STAGE_MIN {
             usable = usable.widened(-MARGIN, -MARGIN);

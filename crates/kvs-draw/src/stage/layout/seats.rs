@@ -20,10 +20,9 @@ const ABREAST_WIDTH_MIN: f64 = 160.0;
 const NAME_WIDTH: f64 = 56.0;
 const NAME_HEIGHT: f64 = 22.0;
 const SPEECH_HEIGHT: f64 = 30.0;
-/// On a large seat, a result may take two lines of larger type.
+/// In a small scene, a result may take two lines of larger type.
 const LARGE_SPEECH_HEIGHT: f64 = 37.0;
 const LARGE_BESIDE_SHARE: f64 = 0.2;
-const SERVERS_WITH_LARGE_SEATS_MAX: usize = 4;
 const BUTTON_HEIGHT: f64 = 32.0;
 /// Buttons are stacked if they would be narrower than this side by side.
 const BUTTON_WIDTH_MIN: f64 = 62.0;
@@ -51,25 +50,20 @@ pub(super) struct Seating {
     size: Point,
 }
 
-impl ClusterView<'_> {
-    /// Whether the people get larger seats and type. They have fewer buttons in a scene, which leaves room for that.
-    pub(in crate::stage) fn has_large_people(&self) -> bool {
-        self.options.is_scene && self.servers.len() <= SERVERS_WITH_LARGE_SEATS_MAX
-    }
-}
-
 impl Seating {
     /// Seats the people along one edge of `area`. `whole` is the stage.
     pub(super) fn new(view: &ClusterView<'_>, area: Area, whole: Area) -> Self {
         let count = view.people.len() as f64;
-        let share = if view.has_large_people() {
+        let share = if view.is_small_scene() {
             LARGE_BESIDE_SHARE
         } else {
             BESIDE_SHARE
         };
         let beside = seat_size(view, (share * area.width()).clamp(BESIDE_WIDTH_MIN, BESIDE_WIDTH_MAX));
         let fits_beside = count * (beside.y + SEAT_GAP) - SEAT_GAP <= area.height();
-        let is_upward = whole.width() < BESIDE_STAGE_WIDTH_MIN || !fits_beside;
+        // Side by side, the shards of a scene have the height to list their keys.
+        let lists_keys = view.options.is_scene && view.config.shard_size() == Some(1) && view.config.servers > 3;
+        let is_upward = whole.width() < BESIDE_STAGE_WIDTH_MIN || !fits_beside || lists_keys;
 
         let size = if view.people.is_empty() {
             Point::ORIGIN
@@ -175,7 +169,7 @@ fn seat_height(view: &ClusterView<'_>, client: NodeId, width: f64) -> f64 {
 }
 
 fn speech_height(view: &ClusterView<'_>) -> f64 {
-    if view.has_large_people() {
+    if view.is_small_scene() {
         LARGE_SPEECH_HEIGHT
     } else {
         SPEECH_HEIGHT

@@ -2,10 +2,10 @@
 //! another, and each names its sender.
 
 use kvs_explain::rounds::pill_of;
-use kvs_player::{RoutedMessage, recent_losses};
+use kvs_player::{Player, RoutedMessage, recent_losses};
 use kvs_process::message::{RoundId, RoundStep};
 use kvs_process::store::invariant::LossReason;
-use kvs_sim::WaitingMessage;
+use kvs_sim::{TraceEvent, WaitingMessage};
 
 use super::pill::PillShape;
 use super::sprite::{Look, Sprite, State, is_hidden, place_of_loss};
@@ -63,7 +63,16 @@ pub(in crate::stage) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> MessageL
 /// Adds a cross for each message that the last move has lost, except for heartbeats.
 fn add_losses(frame: &Frame<'_>, layers: &mut MessageLayers) {
     let player = frame.view.player;
-    for lost in recent_losses(player).take_while(|lost| lost.routed.at == player.now()) {
+    // A scene makes all its moves at one instant.
+    let count = if player.is_by_hand() {
+        usize::MAX
+    } else {
+        count_latest_losses(player)
+    };
+    for lost in recent_losses(player)
+        .take(count)
+        .take_while(|lost| lost.routed.at == player.now())
+    {
         let routed = lost.routed;
         let is_heartbeat = routed.message.is_periodic() && lost.reason != LossReason::Dropped;
         if let Some(route) = frame.layout.route(routed.from, routed.to)
@@ -81,6 +90,13 @@ fn add_losses(frame: &Frame<'_>, layers: &mut MessageLayers) {
             layers.add_pill(frame, &sprite, &pill, 0.0);
         }
     }
+}
+
+/// Counts the messages that have been lost since the last one arrived.
+fn count_latest_losses(player: &Player) -> usize {
+    let events = player.trace().iter().rev().map(|entry| &entry.event);
+    let latest = events.take_while(|event| !matches!(event, TraceEvent::Delivered { .. }));
+    latest.filter(|event| matches!(event, TraceEvent::Lost { .. })).count()
 }
 
 struct WaitingDrawing<'a> {

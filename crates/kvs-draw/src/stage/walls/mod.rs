@@ -27,6 +27,8 @@ use crate::markup::Element;
 
 /// The distances to try between a loop and the nodes on both of its sides.
 const LOOP_CLEARANCES: [f64; 2] = [7.0, 4.0];
+/// The least distance between a loop and the edge of the stage.
+const EDGE_GAP: f64 = 5.0;
 /// The distances to try by which one side of a loop moves outward.
 const RUN_UPS: [f64; 3] = [36.0, 22.0, 10.0];
 /// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross there.
@@ -299,7 +301,7 @@ fn one_loop(inside: &[Area], outside: &[Area], layout: &Layout) -> Option<Region
         for clearance in LOOP_CLEARANCES {
             let region = Region::around(areas, clearance);
             if !outside.iter().any(|card| region.touches(card.shrunk(-clearance))) {
-                return Some(region.squeezed_into(layout.whole.shrunk(2.0)));
+                return Some(region.squeezed_into(layout.whole.shrunk(EDGE_GAP)));
             }
         }
     }

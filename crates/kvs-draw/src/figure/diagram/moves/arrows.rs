@@ -26,6 +26,8 @@ use crate::geometry::Segment;
 
 /// How far the line of an undelivered message reaches, as a fraction of the distance to the neighboring node's line.
 const UNDELIVERED_FRACTION: f64 = 0.65;
+/// The most messages in a run whose arrows all have room for their pills.
+const SHORT_RUN_DELIVERIES_MAX: usize = 12;
 
 pub(super) struct Deliveries<'a> {
     pub(super) run: RunView<'a>,
@@ -67,6 +69,7 @@ impl<'a> Deliveries<'a> {
                 continue;
             }
             let mut label = ArrowLabel::new(words.clone(), !is_setup && !is_repeat);
+            label.is_pale = arrow.form == ArrowForm::Normal;
             if *words == message_words(arrow.flight.message) {
                 label = label.or_kind_of(arrow.flight.message);
             }
@@ -93,7 +96,7 @@ impl<'a> Deliveries<'a> {
         let stands_out = is_latest && !is_long_exchange(arrival.time, contents);
         let form = if circle.is_some_and(|circle| circle.is_around(arrival.time, flight.to)) {
             ArrowForm::Strong
-        } else if plays_by_itself(arrival.time, run, contents, moves) && !stands_out {
+        } else if (plays_by_itself(arrival.time, run, contents, moves) || self.is_aftermath(flight)) && !stands_out {
             ArrowForm::Faint
         } else if is_latest {
             ArrowForm::Fresh
@@ -114,6 +117,16 @@ impl<'a> Deliveries<'a> {
                 .unwrap_or(MUTED_HUE),
         };
         Some((arrow, self.words(flight, arrival, term)))
+    }
+
+    /// Whether a message of a long run comes after the mistake, and carries no write. It would only distract.
+    fn is_aftermath(&self, flight: &TracedFlight<'_>) -> bool {
+        let Self { run, contents, .. } = *self;
+        let mistake = run.options.circle.filter(|circle| circle.tone == CircleTone::Bad);
+        mistake.is_some_and(|circle| flight.sent.time > circle.at)
+            && !run.options.mode.is_debugger()
+            && flight.hue_of_owner(run, self.writes).is_none()
+            && deliveries(contents).count() > SHORT_RUN_DELIVERIES_MAX
     }
 
     fn words(&self, flight: &TracedFlight<'_>, arrival: Stamp, term: Option<Term>) -> String {
