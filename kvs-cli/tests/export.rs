@@ -36,7 +36,7 @@ fn export_with_invalid_arguments_prints_only_an_error() {
 fn check_gives_an_exported_history_the_verdict_of_its_run() {
     for (scene, verdict) in [
         ("stale_read", "not linearizable"),
-        ("consistency/two_writers", "linearizable"),
+        ("consistency/late_and_old", "linearizable"),
     ] {
         let file = format!("../book/src/scenes/{scene}.kvs");
         let history = kvs("run --export jepsen").arg(file).printed().stdout;

@@ -26,9 +26,12 @@ export function keepPlace() {
   if (page) saveAfterScrolling(page);
 
   if (location.hash === CONTINUE_FRAGMENT) {
-    history.replaceState(null, "", location.pathname);
     const place = load("place");
-    if (place?.file === page?.file) goTo(place);
+    const isThisPage = place?.file === page?.file;
+    // The page follows a link to a section that has moved to another page, so this makes the address such a link.
+    const hasMoved = isThisPage && place?.id && !document.getElementById(place.id);
+    history.replaceState(null, "", location.pathname + (hasMoved ? `#${place.id}` : ""));
+    if (isThisPage) goTo(place);
   } else if (performance.getEntriesByType("navigation")[0]?.type !== "navigate") {
     goTo(load(nameInTab, "sessionStorage"));
   }

@@ -6,14 +6,14 @@ use crate::harness::{LAPTOP, Page, browse, site};
 const HEADINGS: [&str; 10] = [
     "raft-log.html#not-every-server-may-lead",
     "copies.html#in-real-systems",
-    "time.html#is-it-right-now",
-    "merge.html#removing-and-tombstones",
-    "quorums.html#abd-quorums-that-are-linearizable",
+    "time-vectors.html#is-it-right-now",
+    "merge-lattices.html#removing-and-tombstones",
+    "quorums-abd.html#abd-quorums-that-are-linearizable",
     "paxos.html#which-value",
     "shards.html#hot-keys",
     "disk.html#is-it-right-now",
     "transactions.html#write-skew-why-both-doctors-go-home",
-    "one-server.html#is-it-right-now",
+    "one-server-crashes.html#is-it-right-now",
 ];
 
 /// How far below the top of the window a heading may end up.

@@ -29,10 +29,10 @@ const BEST_RESULTS: [(&str, &str); 16] = [
     ),
     // Technical terms.
     ("CAP", "copies.html#the-cap-theorem"),
-    ("fsync", "one-server.html#durability"),
+    ("fsync", "one-server-crashes.html#durability"),
     ("exactly once delivery", "one-server.html#idempotence"),
     ("exactly-once semantics", "one-server.html#idempotence"),
-    ("vector clock", "time.html#vector-clocks"),
+    ("vector clock", "time-vectors.html#vector-clocks"),
     // Misspelled or unfinished words.
     ("slopy quorum", "quorums.html#sloppy-quorums"),
     ("fencing tok", "consensus.html#fencing-tokens"),

@@ -39,6 +39,7 @@ mod scenes;
 mod shards;
 mod spoilers;
 mod stalls;
+mod stories;
 mod sweep;
 mod templates;
 mod time;

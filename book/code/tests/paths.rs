@@ -1,20 +1,12 @@
-//! A scene with the line `show path` plays a request round by round, up to a conclusion.
+//! A scene with the line `show path` plays a request round by round, up to a conclusion. The folder `paths`
+//! has one for each kind of store in the book.
 //!
 //! Its sentences are generated, so read a changed one against the store's code.
 
 use kvs_lesson::author::SimulatedReader;
 use kvs_lesson::playthrough::SceneAction;
 
-use crate::scenes::{open, scenes_matching};
-
-/// Returns the name and the text of each such scene. Ignores `KVS_SCENES`, because one snapshot has them all.
-fn scenes() -> Vec<(String, String)> {
-    let mut scenes = scenes_matching("");
-    scenes.sort();
-    scenes.retain(|(_, text)| text.contains("\nshow path\n"));
-    assert!(!scenes.is_empty(), "no scene shows a path");
-    scenes
-}
+use crate::scenes::{fixtures, open};
 
 /// Lets a reader watch the author's solution.
 fn after_show_me(text: &str) -> SimulatedReader {
@@ -27,7 +19,7 @@ fn after_show_me(text: &str) -> SimulatedReader {
 #[test]
 fn each_path_is_narrated_in_the_reviewed_sentences() {
     let mut lines = Vec::new();
-    for (name, text) in scenes() {
+    for (name, text) in fixtures("paths") {
         let reader = after_show_me(&text);
         let followed = reader.player.followed().unwrap();
         assert!(followed.round().is_none(), "{name}: the solution ends too early");
@@ -46,7 +38,7 @@ fn each_path_is_narrated_in_the_reviewed_sentences() {
 
 #[test]
 fn stepping_to_the_conclusion_completes_the_task() {
-    for (name, text) in scenes() {
+    for (name, text) in fixtures("paths") {
         let mut reader = open(&text);
         let request_button = 0;
         reader.perform(SceneAction::Press(request_button)).unwrap();

@@ -40,14 +40,14 @@ fn the_search_finds_each_missing_rule() {
 
 #[test]
 fn search_in_the_last_scene_passes_with_all_rules() {
-    assert_says("quorums.md", "The search finds no failure in 1,000 runs.");
+    assert_says("quorums-abd.md", "The search finds no failure in 1,000 runs.");
 
     assert_eq!(failing_run("quorums/all_rules", &[]), None);
 }
 
 #[test]
 fn search_in_the_last_scene_is_slow_to_find_a_missing_write_back() {
-    assert_says("quorums.md", "\"A read writes back\", more than a hundred runs pass before one fails");
+    assert_says("quorums-abd.md", "\"A read writes back\", more than a hundred runs pass before one fails");
 
     let passed = failing_run("quorums/all_rules", &["write-back-reads"]).expect("a failure") - 1;
 

@@ -36,7 +36,7 @@ struct Hole {
 
 const HOLES: [Hole; 2] = [
     Hole {
-        chapter: "one-server.html",
+        chapter: "one-server-crashes.html",
         scene: "who_waits",
         wrong_suggestion: "the reply to each write",
         right_suggestion: "the reply to each request",
@@ -84,7 +84,7 @@ fn hole_is_no_longer_solved_when_the_long_search_refutes_its_code() {
     let code = r#"let waits = true; assert!(op.key().is_none_or(|key| key.as_str() != "k8"));"#;
     let entry = "kvs-zoo/book(/book/)/solved/scenes/one_server/who_waits.kvs";
     let page = browse(LAPTOP);
-    page.go(&book_address("one-server.html"));
+    page.go(&book_address("one-server-crashes.html"));
     let scene = scroll_to_scene(&page, "who_waits");
     fill_hole(&page, &scene, code);
 

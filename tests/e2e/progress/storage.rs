@@ -9,9 +9,9 @@ use crate::harness::{LAPTOP, Page, browse, site};
 
 pub(crate) const STATUS: &str = "#progress [role=status]";
 
-/// Solves the scene `everywhere` of `disk.html`, which asks for a read of a missing key.
-fn solve_everywhere(page: &Page) {
-    press_buttons(page, "everywhere", &["soy"]);
+/// Solves the scene `first_flush` of `disk.html`, which asks for a read of a new price.
+fn solve_first_flush(page: &Page) {
+    press_buttons(page, "first_flush", &["set tea to 5", "read tea"]);
 }
 
 /// Fills the storage with progress, a file of the reader, and an entry of another site. Returns all entries.
@@ -55,26 +55,26 @@ fn reader_resumes_with_the_progress_of_both_tabs() {
     let page = browse(LAPTOP);
     page.go(&book_address("disk.html"));
     let first_tab = page.go_in_new_tab(&book_address("disk.html"));
-    solve_everywhere(&page);
-    assert_eq!(badge_once_answered(&page, "everywhere"), "✓ Solved");
+    solve_first_flush(&page);
+    assert_eq!(badge_once_answered(&page, "first_flush"), "✓ Solved");
 
     // In the other tab, give up on one scene and solve another.
     page.show_tab(&first_tab);
     press_buttons(&page, "delete", &["Show me"]);
     assert_eq!(badge_once_answered(&page, "delete"), Value::Null);
     let last_scene = press_buttons(&page, "filters", &["rum"]);
-    page.wait_for_text(".sidebar .active", "2 of 10 solved");
+    page.wait_for_text(".sidebar .active", "2 of 6 solved");
     // The browser reports the scrolling with its next frame.
     last_scene.eval("element.scrollIntoView(), new Promise(requestAnimationFrame)");
 
     // Resume from the front page.
     page.go(site());
-    page.wait_for_text("[data-testid=front] .tracks [href$='disk.html']", "2 of 10 solved");
+    page.wait_for_text("[data-testid=front] .tracks [href$='disk.html']", "2 of 6 solved");
     page.click(".go-on");
 
     let top = "document.querySelector('[src$=\"/filters.kvs\"][data-live]')?.getBoundingClientRect().top";
     page.wait_until("the last scene is in view", &format!("return Math.abs({top}) < 200"));
-    assert_eq!(badge_once_answered(&page, "everywhere"), "✓ Solved");
+    assert_eq!(badge_once_answered(&page, "first_flush"), "✓ Solved");
     assert_eq!(page.count(".answer[open]"), 3);
 }
 
@@ -229,9 +229,9 @@ fn open_chapter_with(fault: &str) -> Page {
 fn damaged_entries_are_ignored() {
     let page = open_chapter_with(DAMAGE_STORAGE);
 
-    solve_everywhere(&page);
+    solve_first_flush(&page);
 
-    let badge = badge_once_answered(&page, "everywhere").to_string();
+    let badge = badge_once_answered(&page, "first_flush").to_string();
     assert!(!badge.contains("can't save"), "{badge}");
     assert_eq!(page.script("return window.failure"), Value::Null);
 }
@@ -240,9 +240,9 @@ fn damaged_entries_are_ignored() {
 fn solved_scene_warns_if_the_storage_is_full() {
     let page = open_chapter_with(EXHAUST_QUOTA);
 
-    solve_everywhere(&page);
+    solve_first_flush(&page);
 
-    assert_contains(&badge_once_answered(&page, "everywhere").to_string(), "can't save");
+    assert_contains(&badge_once_answered(&page, "first_flush").to_string(), "can't save");
     assert_eq!(page.script("return window.failure"), Value::Null);
 }
 
@@ -250,9 +250,9 @@ fn solved_scene_warns_if_the_storage_is_full() {
 fn solved_scene_warns_if_the_storage_is_both_damaged_and_full() {
     let page = open_chapter_with(&format!("{DAMAGE_STORAGE}; {EXHAUST_QUOTA}"));
 
-    solve_everywhere(&page);
+    solve_first_flush(&page);
 
-    assert_contains(&badge_once_answered(&page, "everywhere").to_string(), "can't save");
+    assert_contains(&badge_once_answered(&page, "first_flush").to_string(), "can't save");
     assert_eq!(page.script("return window.failure"), Value::Null);
 }
 
@@ -260,9 +260,9 @@ fn solved_scene_warns_if_the_storage_is_both_damaged_and_full() {
 fn solved_scene_warns_if_the_storage_is_blocked() {
     let page = open_chapter_with(BLOCK_STORAGE);
 
-    solve_everywhere(&page);
+    solve_first_flush(&page);
 
-    assert_contains(&badge_once_answered(&page, "everywhere").to_string(), "can't save");
+    assert_contains(&badge_once_answered(&page, "first_flush").to_string(), "can't save");
     assert_eq!(page.script("return window.failure"), Value::Null);
 }
 

@@ -65,7 +65,6 @@ fn each_scene_ends_with_the_files_that_it_teaches_about() {
         ("disk/comes_back", "table-4: oil=7; wasted read. table-1: jam=6, tea=3; found."),
         ("disk/filters", "skipped. table-2: jam=6, oil=7; wasted read. table-1: egg=2, rum=9; found."),
         ("disk/skipped_tombstone", "table-2: oil=7, tea (deleted); skipped."),
-        ("disk/embedded", " B, table-1: "),
         ("one_server/power_cut", "lost: city=Rome"),
         ("one_server/forgotten_ids", "log: city=Rome (Alice #1), city=Oslo (Bob #2), city=Rome (Alice #1)."),
         ("one_server/torn_record", "torn, city=Oslo (Alice #2, unreachable)."),

@@ -3,7 +3,7 @@
 use kvs_lesson::scene::{Moments, Still, StillKind};
 
 use crate::claims::assert_says;
-use crate::scenes::{parse_scene, text_of, words_in};
+use crate::scenes::{linked_in, parse_scene, words_in};
 
 /// Plays a schedule, in which each `expect` must hold. Returns the words in its last picture.
 fn play(text: &str) -> String {
@@ -14,10 +14,26 @@ fn play(text: &str) -> String {
 /// How a picture shows the tombstone of the key `photo`.
 const TOMBSTONE: &str = "no photo";
 
+/// Returns the beginning of a run in the chapter's store, with all its rules.
+fn delete_while_lima_is_down() -> String {
+    linked_in(
+        "merge",
+        r#"
+        zoo "tombstones.rs" clients=1
+        card values seen-by
+        Alice: put photo=party -> Berlin  expect ok
+        run 1200ms
+        crash Lima
+        Alice: delete photo -> Berlin  expect ok
+        run 4s
+        expect Tokyo photo = none"#,
+    )
+}
+
 #[test]
 fn tombstones_stay_while_a_replica_is_down() {
     assert_says("merge-tombstones.md", "Berlin and Tokyo have both seen the delete, and both keep the tombstone.");
-    let delete_while_lima_is_down = text_of("merge/tombstone_waits");
+    let delete_while_lima_is_down = delete_while_lima_is_down();
 
     let picture = play(&format!(
         "{delete_while_lima_is_down}
@@ -30,7 +46,7 @@ fn tombstones_stay_while_a_replica_is_down() {
 
 #[test]
 fn tombstones_are_dropped_once_the_last_replica_has_seen_the_delete() {
-    let delete_while_lima_is_down = text_of("merge/tombstone_waits");
+    let delete_while_lima_is_down = delete_while_lima_is_down();
 
     let picture = play(&format!(
         "{delete_while_lima_is_down}

@@ -13,7 +13,7 @@ use crate::claims::{assert_says, failing_run};
 
 #[test]
 fn search_in_the_last_scene_passes_with_all_rules() {
-    assert_says("one-server.md", "With all six rules on, the search finds no failure in 1,000 runs.");
+    assert_says("one-server-crashes.md", "With all six rules on, the search finds no failure in 1,000 runs.");
 
     assert_eq!(failing_run("one_server/all_rules", &[]), None);
 }

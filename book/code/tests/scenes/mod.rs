@@ -71,6 +71,17 @@ pub(crate) fn scenes_matching(selection: &str) -> Vec<(String, String)> {
     paths.filter(|path| path.is_dir()).chain([top]).flat_map(|folder| scenes_in(&folder, selection)).collect()
 }
 
+/// Returns the name and the text of each schedule in a folder of the tests.
+pub(crate) fn fixtures(folder: &str) -> Vec<(String, String)> {
+    let entries = fs::read_dir(format!("{ROOT}/book/code/tests/{folder}")).unwrap();
+    let mut paths: Vec<_> = entries.map(|entry| entry.unwrap().path()).collect();
+    paths.sort();
+    assert!(!paths.is_empty(), "the folder `{folder}` is empty");
+
+    let name_of = |path: &Path| path.file_stem().unwrap().to_string_lossy().into_owned();
+    paths.iter().map(|path| (name_of(path), linked(path))).collect()
+}
+
 /// Returns the rest of the first line that begins with these words.
 pub(crate) fn line_after<'a>(text: &'a str, start: &str) -> Option<&'a str> {
     text.lines().find_map(|line| line.strip_prefix(start)).map(str::trim)
@@ -97,9 +108,17 @@ pub(crate) fn text_of(name: &str) -> String {
 
 /// Reads a scene, and loads the files that it names.
 fn linked(path: &Path) -> String {
+    link_as(path, &fs::read_to_string(path).unwrap())
+}
+
+/// Loads the files that a scene's text names from a folder of the book's scenes, such as `merge`.
+pub(crate) fn linked_in(folder: &str, text: &str) -> String {
+    link_as(Path::new(&format!("{ROOT}/book/src/scenes/{folder}/test.kvs")), text)
+}
+
+fn link_as(path: &Path, text: &str) -> String {
     let read = |file: &str| fs::read_to_string(path.with_file_name(file)).map_err(Into::into);
-    link(&fs::read_to_string(path).unwrap(), &read, crate::library())
-        .unwrap_or_else(|why| panic!("{}: {why}", path.display()))
+    link(text, &read, crate::library()).unwrap_or_else(|why| panic!("{}: {why}", path.display()))
 }
 
 /// Returns the texts of a picture, with a space between them.

@@ -13,8 +13,6 @@ fn servers_show_their_timestamps_or_shards_in_the_last_picture() {
     for (name, words, servers_showing_them) in [
         // Alice writes after 6 s, and Bob 250 ms later, by a clock that is 2 s slow.
         ("time/slow_clock", "draft 6.06 s, final 4.31 s", 2),
-        // The tea was Berlin's first write.
-        ("time/dots", "Berlin 2, Berlin 3", 2),
         ("quorums/slow_clock", "10.22 s", 3),
         ("shards/power_cut", "shard 4: cart", 2),
         ("shards/all_rules", "shard 4: cart", 1),
@@ -26,9 +24,11 @@ fn servers_show_their_timestamps_or_shards_in_the_last_picture() {
 }
 
 #[test]
-fn both_servers_show_both_concurrent_values() {
-    let stage = last_picture(&parse_scene(&text_of("time/dots")), StillKind::Stage);
+fn both_servers_show_both_concurrent_values_with_their_dots() {
+    let stage = last_picture(&parse_scene(include_str!("../stories/dots.kvs")), StillKind::Stage);
 
+    // The tea was Berlin's first write.
+    assert_eq!(words_in(&stage).matches("Berlin 2, Berlin 3").count(), 2);
     for cart in [">tea+milk<", ">tea+eggs<"] {
         assert_eq!(stage.matches(cart).count(), 2, "`{cart}` in: {}", words_in(&stage));
     }

@@ -87,11 +87,23 @@ fn search_of_each_listing_ends_as_its_scene_declares() {
     sweep(server_scenes_with("listing"), |name, text| check_listing(name, &text).unwrap());
 }
 
+/// Returns the chapter's search in noraft 0.4.0, for the next release and another first seed.
+fn search_in_noraft_0_5(seed: u64) -> String {
+    text_of("libraries/search_0_4").replace("zoo noraft-0-4\n", &format!("zoo noraft-0-5\nseed {seed}\n"))
+}
+
+#[test]
+fn search_from_seed_1001_passes_noraft_0_5() {
+    crate::claims::assert_says("libraries.md", "With the same adapter and noraft 0.5.0, the search finds no failure");
+    crate::claims::assert_says("libraries.md", "the search's seeds, which start at 1,001");
+
+    assert_eq!(check_search_passes(&mut open(&search_in_noraft_0_5(1001)), "noraft 0.5.0"), Ok(()));
+}
+
 #[test]
 fn search_from_seed_1_finds_the_bug_in_noraft_0_5() {
     crate::claims::assert_says("libraries.md", "Starting from seed 1, the search finds this bug within 300 runs");
-    let text = text_of("libraries/search_0_5");
-    let mut reader = open(&text.replace("\nseed 1001\n", "\nseed 1\n"));
+    let mut reader = open(&search_in_noraft_0_5(1));
 
     search(&mut reader, 300);
 

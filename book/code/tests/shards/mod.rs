@@ -30,7 +30,7 @@ fn search_finds_each_missing_rule() {
 
 #[test]
 fn search_needs_dozens_of_runs_to_notice_that_a_shard_moves_without_its_request_ids() {
-    assert_says("shards.md", "Dozens of runs pass before one fails");
+    assert_says("shards-resharding.md", "Dozens of runs pass before one fails");
 
     let run = failing_run("shards/all_rules", &["move-request-ids"]).expect("a failure");
 

@@ -14,7 +14,7 @@ use crate::runs::{first_failure, runs_without};
 
 #[test]
 fn search_in_the_last_scene_passes_with_all_rules() {
-    assert_says("time.md", "With dots and causal delivery, the search finds no failure in 1,000 runs.");
+    assert_says("time-vectors.md", "With dots and causal delivery, the search finds no failure in 1,000 runs.");
 
     assert_eq!(failing_run("time/all_rules", &[]), None);
 }

@@ -12,8 +12,9 @@ use kvs_zoo::time::Time;
 const COPIES: usize = 3;
 const SERVERS: u32 = 6;
 const SERVERS_PER_ZONE: usize = 2;
-/// The server at each place of the ring, clockwise. A real store would get this order from hashes.
-const RING: [u32; 12] = [0, 4, 1, 3, 5, 0, 2, 3, 2, 4, 5, 1];
+/// The server at each place of the ring, clockwise. Server 2 is twice as large as the others, so it has two places.
+/// A real store would get this order from hashes.
+const RING: [u32; 7] = [2, 2, 3, 0, 4, 1, 5];
 
 rules! {
     /// The rule that places the copies.
@@ -55,8 +56,8 @@ fn zone(server: NodeId) -> usize {
 
 /// Returns the server of each place, once around the ring. The sum of the key's bytes stands in for its hash.
 fn clockwise_from(key: &Key) -> Vec<NodeId> {
-    let start: usize = key.as_str().bytes().map(usize::from).sum();
-    (start..start + RING.len()).map(|place| NodeId(RING[place % RING.len()])).collect()
+    let hash: usize = key.as_str().bytes().map(usize::from).sum();
+    (1..=RING.len()).map(|step| NodeId(RING[(hash + step) % RING.len()])).collect()
 }
 
 fn replicas(key: &Key, cx: &mut Cx<'_>) -> Vec<NodeId> {
@@ -140,7 +141,7 @@ impl Process for Server {
     fn status(&self) -> ServerStatus<'_> {
         ServerStatus::default().with_fields(|| {
             let places: Vec<String> = self.places.iter().map(usize::to_string).collect();
-            vec![Field::text("ring", Some(places.join(", ")))]
+            vec![Field::text("place", Some(places.join(" and ")))]
         })
     }
 

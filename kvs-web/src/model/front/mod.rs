@@ -58,7 +58,7 @@ pub const HEADLINE: &str = "Break a distributed database, and see why it broke."
 /// The schedule of the front page's puzzle.
 pub const PUZZLE: &str = include_str!("puzzle.kvs");
 /// The URL that the visitor is offered after finishing the puzzle.
-pub const FIRST_CHAPTER: &str = "book/one-server.html";
+pub const FIRST_CHAPTER: &str = "book/five-stores.html";
 
 /// Whether the catalog has the store that the front page's puzzle needs.
 pub fn has_puzzle(catalog: &Catalog) -> bool {
