@@ -13,15 +13,15 @@ const ABBREVIATIONS: [&str; 24] = [
     "no", "pp", "prof", "sec", "st", "vol", "vs",
 ];
 
-/// Splits a text after its first sentence. A period within markup doesn't end one.
+/// Splits a text after its first sentence. No sentence ends within markup.
 pub fn split_first_sentence(text: &str) -> (&str, &str) {
     let markup = delimited_spans(text);
     let end = text
-        .match_indices(". ")
-        .map(|(period, _)| period)
-        .filter(|period| !markup.iter().any(|span| span.range.contains(period)))
-        .find(|period| ends_sentence(&text[..*period], &text[period + 1..]));
-    text.split_at(end.map_or(text.len(), |period| period + 1))
+        .match_indices(' ')
+        .map(|(space, _)| space)
+        .filter(|space| !markup.iter().any(|span| span.range.contains(space)))
+        .find(|space| ends_sentence(&text[..*space], &text[*space..]));
+    text.split_at(end.unwrap_or(text.len()))
 }
 
 /// Returns the sentences of a text, without the spaces between them.
@@ -33,8 +33,16 @@ pub fn sentences(mut text: &str) -> impl Iterator<Item = &str> {
     })
 }
 
-/// Whether the period between these two texts ends a sentence.
+/// Whether a sentence ends between these two texts.
 fn ends_sentence(before: &str, after: &str) -> bool {
+    let before = before.trim_end_matches('*');
+    let continues = after.trim_start().starts_with(char::is_lowercase);
+    let has_full_stop = before.strip_suffix('.').is_some_and(|words| is_full_stop(words, after));
+    !continues && (has_full_stop || before.ends_with(['?', '!']))
+}
+
+/// Whether the period between these two texts belongs to neither an abbreviation nor a number.
+fn is_full_stop(before: &str, after: &str) -> bool {
     let mut words = before.rsplit([' ', '(']);
     let word = words.next().unwrap_or_default();
     let previous_word = words.next();
@@ -50,8 +58,7 @@ fn ends_sentence(before: &str, after: &str) -> bool {
     let is_initial = word.split('.').all(is_letter) && !matches!(previous_word, Some("shard" | "Shard" | "key"));
 
     let numbers_an_item = previous_word.is_none() && is_number(word);
-    let continues = after.trim_start().starts_with(char::is_lowercase);
-    !(is_listed || is_initial || numbers_an_item || continues)
+    !(is_listed || is_initial || numbers_an_item)
 }
 
 #[cfg(test)]
@@ -59,13 +66,15 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_period_and_a_space_end_a_sentence() {
+    fn punctuation_and_a_space_end_a_sentence() {
         for first in [
             "Lima crashes.",
             "Ballot 2.1 wins.",
             "It takes 5 ms.",
             "Lima says no.",
             "It moves to shard B.",
+            "Who leads?",
+            "**Crash Lima.**",
         ] {
             assert_eq!(split_first_sentence(&format!("{first} Why?")), (first, " Why?"));
         }
