@@ -3,6 +3,7 @@
 mod exercises;
 mod layout;
 mod loading;
+mod moved_sections;
 mod navigation;
 mod pages;
 mod reports;

@@ -20,7 +20,8 @@ fn delete_while_lima_is_down() -> String {
         "merge",
         r#"
         zoo "tombstones.rs" clients=1
-        card values seen-by
+        names C1=Alice S1=Berlin S2=Tokyo S3=Lima
+        card values tombstone seen-by
         Alice: put photo=party -> Berlin  expect ok
         run 1200ms
         crash Lima
