@@ -18,17 +18,7 @@ impl<K: Ord, V> Default for MapUnion<K, V> {
 
 impl<K: Ord + Clone, V: Merge + Clone> Merge for MapUnion<K, V> {
     fn merge(&mut self, other: &Self) -> bool {
-        let mut changed = false;
-        for (key, value) in &other.0 {
-            changed |= match self.0.get_mut(key) {
-                Some(mine) => mine.merge(value),
-                None => {
-                    self.0.insert(key.clone(), value.clone());
-                    true
-                }
-            };
-        }
-        changed
+        self.0.merge(&other.0, V::merge)
     }
 }
 

@@ -10,8 +10,6 @@ pub struct SetUnion<T: Ord>(pub SortedSet<T>);
 
 impl<T: Ord + Clone> Merge for SetUnion<T> {
     fn merge(&mut self, other: &Self) -> bool {
-        let old_len = self.0.len();
-        self.0.extend(other.0.iter().cloned());
-        self.0.len() != old_len
+        self.0.merge(&other.0)
     }
 }

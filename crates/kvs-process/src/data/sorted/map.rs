@@ -11,6 +11,7 @@ use core::{fmt, slice};
 use serde::de::{MapAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
+use super::merge::{Cursor, merge};
 use crate::data::SharedVec;
 
 /// A map whose entries are sorted by key.
@@ -129,6 +130,15 @@ impl<K: Ord, V> SortedMap<K, V> {
         self.search(key).ok().map(|index| &self.0[index].1)
     }
 
+    /// Whether this map has each key of `other`, and `covers` is true for its own value and the other one.
+    pub fn includes(&self, other: &Self, covers: impl Fn(&V, &V) -> bool) -> bool {
+        let mut cursor = Cursor::default();
+        other.iter().all(|(key, value)| {
+            let found = cursor.seek(&self.0, |(probe, _)| probe.cmp(key));
+            found.is_ok_and(|index| covers(&self.0[index].1, value))
+        })
+    }
+
     /// Returns the entries whose keys are in `range`.
     pub fn range<Q: Ord + ?Sized>(&self, range: impl RangeBounds<Q>) -> MapIter<'_, K, V>
     where
@@ -160,6 +170,17 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
     /// Sets the value of a key and returns the old one, if any.
     pub fn insert(&mut self, key: K, value: V) -> Option<V> {
         insert(self.0.to_mut(), key, value)
+    }
+
+    /// Adds the entries of `other`, and calls `combine` for the values of a key that both maps have. Returns true if a
+    /// key was new, or if `combine` has returned true.
+    pub fn merge(&mut self, other: &Self, mut combine: impl FnMut(&mut V, &V) -> bool) -> bool {
+        merge(
+            self.0.to_mut(),
+            &other.0,
+            |(mine, _), (theirs, _)| mine.cmp(theirs),
+            |(_, mine), (_, theirs)| combine(mine, theirs),
+        )
     }
 
     /// Removes the entry with this key and returns its value.

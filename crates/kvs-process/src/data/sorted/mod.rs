@@ -9,6 +9,7 @@
 //! where thousands of entries arrive in arbitrary order, as in the checkers of long histories.
 
 mod map;
+mod merge;
 mod set;
 
 pub use self::map::{MapEntry, MapIter, SortedMap};
@@ -47,6 +48,38 @@ mod tests {
             let bytes = postcard::to_allocvec(&map).unwrap();
             prop_assert_eq!(&bytes, &postcard::to_allocvec(&tree).unwrap());
             prop_assert_eq!(postcard::from_bytes::<SortedMap<u8, u8>>(&bytes).unwrap(), map);
+        }
+
+        #[test]
+        fn merged_map_has_the_greater_value_of_each_key(one: BTreeMap<u8, u8>, other: BTreeMap<u8, u8>) {
+            let mut expected = one.clone();
+            for (key, value) in &other {
+                let merged = expected.entry(*key).or_default();
+                *merged = (*merged).max(*value);
+            }
+            let mut map = SortedMap::from_iter(one.clone());
+            let other = SortedMap::from_iter(other);
+
+            let was_included = map.includes(&other, |mine, theirs| mine >= theirs);
+            let changed = map.merge(&other, |mine, theirs| {
+                let is_greater = theirs > mine;
+                *mine = (*mine).max(*theirs);
+                is_greater
+            });
+
+            prop_assert!(map.iter().eq(&expected));
+            prop_assert_eq!(changed, expected != one);
+            prop_assert_eq!(was_included, expected == one);
+        }
+
+        #[test]
+        fn merged_set_is_the_union(one: BTreeSet<u8>, other: BTreeSet<u8>) {
+            let mut set = SortedSet::from_iter(one.clone());
+
+            let changed = set.merge(&SortedSet::from_iter(other.clone()));
+
+            prop_assert!(set.iter().eq(one.union(&other)));
+            prop_assert_eq!(changed, !other.is_subset(&one));
         }
 
         #[test]

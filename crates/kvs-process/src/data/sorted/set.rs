@@ -9,6 +9,7 @@ use core::{fmt, slice};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
+use super::merge::{Cursor, merge};
 use crate::data::SharedVec;
 
 /// A set whose elements are sorted.
@@ -86,7 +87,9 @@ impl<T: Ord> SortedSet<T> {
 
     /// Whether `other` contains all elements of this set.
     pub fn is_subset(&self, other: &Self) -> bool {
-        self.difference(other).next().is_none()
+        let mut cursor = Cursor::default();
+        self.iter()
+            .all(|element| cursor.seek(&other.0, |probe| probe.cmp(element)).is_ok())
     }
 }
 
@@ -98,6 +101,12 @@ impl<T: Ord + Clone> SortedSet<T> {
             self.0.to_mut().insert(index, element);
         }
         index.is_err()
+    }
+
+    /// Adds all elements of `other`. Returns true if one is new.
+    pub fn merge(&mut self, other: &Self) -> bool {
+        // Without a new element, the set goes on sharing its memory with its clones.
+        !other.is_subset(self) && merge(self.0.to_mut(), &other.0, T::cmp, |_, _| false)
     }
 
     /// Removes an element. Returns true if it was in the set.

@@ -127,17 +127,19 @@ impl VectorClock {
 
     /// Whether this clock includes all writes of `other`.
     pub fn has_seen(&self, other: &Self) -> bool {
-        other.iter().all(|(replica, count)| count <= self.get(replica))
+        self.0.includes(&other.0, |mine, theirs| mine >= theirs)
     }
 }
 
 impl Merge for VectorClock {
     fn merge(&mut self, other: &Self) -> bool {
-        let mut changed = false;
-        for (replica, count) in other.iter() {
-            changed |= self.raise(replica, count);
-        }
-        changed
+        let raise = |mine: &mut u64, theirs: &u64| {
+            let is_new = *theirs > *mine;
+            *mine = (*mine).max(*theirs);
+            is_new
+        };
+        // Without a new write, the clock goes on sharing its memory with its clones.
+        !self.has_seen(other) && self.0.merge(&other.0, raise)
     }
 }
 
