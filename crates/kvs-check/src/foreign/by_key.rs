@@ -67,22 +67,44 @@ pub(super) fn judge<M: Model>(
 }
 
 /// Translates the calls of the model `kv`.
-pub(super) struct TextTranslator {
+pub(super) struct TextTranslator<'a> {
     /// The strings that have been read. Reads of the same string share one copy.
     observed: BTreeMap<DatumId, ObservedText>,
     /// Whether the history has appends. If so, every written value must be a string.
     has_appends: bool,
+    /// The answers of all reads, in order. Only a history with unknown outcomes needs them.
+    answers: Vec<Cow<'a, str>>,
 }
 
-impl TextTranslator {
-    pub(super) fn new(history: &ForeignHistory) -> Self {
-        Self {
+impl<'a> TextTranslator<'a> {
+    pub(super) fn new(history: &'a ForeignHistory, keys: KeySource) -> Result<Self, Error> {
+        let mut answers = Vec::new();
+        if history.has_unknown_outcomes() {
+            for operation in history.operations() {
+                let call = ModelCall::new(operation, keys, &history.datums)?;
+                if operation.function == Function::Get {
+                    answers.extend(call.answer_datum().map(to_text));
+                }
+            }
+            answers.sort_unstable();
+        }
+        Ok(Self {
             observed: BTreeMap::new(),
             has_appends: history.has(Function::Append),
-        }
+            answers,
+        })
     }
 
-    /// Converts a call into a `TextOp`. Returns None for a `get` without an answer, which can be ignored.
+    /// Whether a read may have got its answer from a put of this text.
+    fn may_have_been_read(&self, text: &str) -> bool {
+        let index = self.answers.partition_point(|answer| **answer < *text);
+        self.answers
+            .get(index)
+            .is_some_and(|answer| answer == text || (self.has_appends && answer.starts_with(text)))
+    }
+
+    /// Converts a call into a `TextOp`. Returns None for what explains no answer: a `get` without one, and a `put` with
+    /// an unknown outcome that nobody has read. The search would try such a put in every later place.
     pub(super) fn translate(&mut self, call: &ModelCall<'_>) -> Result<Option<TextOp>, Error> {
         if call.operation.function == Function::Get {
             let Some(answer) = call.answer else { return Ok(None) };
@@ -99,7 +121,13 @@ impl TextTranslator {
             return Err(call.wrong_argument("a text, because the history has appends"));
         }
 
-        let text = TextFingerprint::new(&to_text(argument));
+        let text = to_text(argument);
+        let is_unknown_put = call.operation.function == Function::Put && call.operation.end == OperationEnd::Open;
+        if is_unknown_put && !self.may_have_been_read(&text) {
+            return Ok(None);
+        }
+
+        let text = TextFingerprint::new(&text);
         Ok(Some(match call.operation.function {
             Function::Append => TextOp::Append(text),
             Function::Delete => TextOp::Put(TextFingerprint::EMPTY),

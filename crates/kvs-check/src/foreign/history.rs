@@ -80,6 +80,12 @@ impl ForeignHistory {
         self.operations.iter().any(|operation| operation.function == function)
     }
 
+    pub(super) fn has_unknown_outcomes(&self) -> bool {
+        self.operations
+            .iter()
+            .any(|operation| operation.end == OperationEnd::Open)
+    }
+
     pub(super) fn has_transactions(&self) -> bool {
         !self.transactions.all.is_empty()
     }

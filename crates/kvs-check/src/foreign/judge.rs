@@ -119,7 +119,7 @@ impl ForeignHistory {
     ) -> Result<Verdict<NotLinearizable>, Error> {
         match model {
             ModelName::Kv => {
-                let mut translator = TextTranslator::new(self);
+                let mut translator = TextTranslator::new(self, keys)?;
                 by_key::judge(self, keys, TextModel, budget, watch, |call| translator.translate(call))
             }
             ModelName::Counter => by_key::judge(self, keys, Counter, budget, watch, translate_counter),

@@ -36,6 +36,32 @@ fn stale_read_after_a_million_writes_is_found_only_with_a_large_budget() {
 }
 
 #[test]
+fn unknown_writes_that_nobody_reads_cost_no_steps() {
+    const ROUNDS: u32 = 2_000;
+    for (write, read_name) in [("write", "read"), ("put", "get")] {
+        let mut text = String::new();
+        for round in 1..=ROUNDS {
+            // Each round has two unknown writes, and a read finds the second.
+            for (process, value) in [(2 * round, "lost"), (2 * round + 1, "kept")] {
+                let operation = format!(r#":process {process} :f :{write} :key "k" :value "{value}{round}""#);
+                text += &format!("{{:type :invoke {operation}}}\n{{:type :info {operation}}}\n");
+            }
+            let operation = format!(r#":process 0 :f :{read_name} :key "k""#);
+            text += &format!("{{:type :invoke {operation}}}\n{{:type :ok {operation} :value \"kept{round}\"}}\n");
+        }
+        let linear_budget = Budget {
+            steps: 20 * u64::from(ROUNDS),
+            ..Budget::PATIENT
+        };
+
+        let history = read(text.as_bytes()).unwrap();
+        let (_, verdict) = history.judge(&CheckOptions::default(), linear_budget).unwrap();
+
+        assert_eq!(verdict, Verdict::Holds, "{write}");
+    }
+}
+
+#[test]
 fn operation_of_three_megabytes_is_refused() {
     let text = format!(r#"{{:process 0 :value "{}"}}"#, "x".repeat(3 * 1024 * 1024));
 

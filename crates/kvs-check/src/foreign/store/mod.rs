@@ -7,12 +7,14 @@
 //! The [`versioned`] and [`batch`] modules translate the operations with more complex arguments.
 
 mod batch;
+mod found_values;
 mod versioned;
 
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 use core::iter;
 
+use self::found_values::FoundValues;
 use super::call::{ModelCall, ShapeError};
 use super::datum_table::InternedDatum;
 use super::error::Error;
@@ -61,12 +63,26 @@ pub(super) fn judge(
         }
     }
 
+    // A write with an unknown outcome stays a candidate for every later place, so leave out those that explain nothing.
+    let mut found = FoundValues::default();
+    if history.has_unknown_outcomes() {
+        for operation in history.operations() {
+            if operation.end != OperationEnd::Failed {
+                found.add(&translate(operation)?);
+            }
+        }
+    }
+
     for event in history.events() {
         let index = event.operation as usize;
         let operation = &history.operations()[index];
         if event.is_call {
             let op = match operation.end {
-                OperationEnd::Done | OperationEnd::Open => translate(operation)?,
+                OperationEnd::Done => translate(operation)?,
+                OperationEnd::Open => match translate(operation)? {
+                    op if found.is_unread_write(&op) => StoreOp::nothing(),
+                    op => op,
+                },
                 // In a versioned store, the error of a failed operation says something about the data, so the operation
                 // takes part in the search. Until it returns, its outcome counts as unknown.
                 OperationEnd::Failed if model == ModelName::Versioned => translate(&ForeignOperation {
