@@ -200,7 +200,7 @@ impl<'a> Interpreter<'a> {
                 events: Some(events),
             } => self.run_to(Moment { time, events }, observer),
             Statement::Await { pattern, count } => self.await_message(&pattern, count, observer),
-            Statement::Step(events) => (0..events).try_for_each(|_| self.step(observer)),
+            Statement::Step(events) => self.step_times(events.into(), observer),
             Statement::Settle => self.settle(observer),
 
             Statement::Say(text) => {

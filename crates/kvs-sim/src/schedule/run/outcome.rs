@@ -153,6 +153,9 @@ pub enum LineProblem {
         /// The limit on the number of events.
         max: u64,
     },
+    /// The line is bound to exceed this maximum number of events.
+    #[error("this would take more than {0} events, which is the maximum for a schedule: let less time pass")]
+    TooManyEventsAhead(u64),
     /// The run exceeds the limit on work at this time.
     #[error(
         "by {0}, this run takes more work than a page can do at once: let less time pass, or use fewer requests, keys \
@@ -181,7 +184,7 @@ impl LineProblem {
     pub fn is_limit(&self) -> bool {
         matches!(
             self,
-            Self::TooManyEvents { .. } | Self::TooMuchWork(_) | Self::TooLong { .. }
+            Self::TooManyEvents { .. } | Self::TooManyEventsAhead(_) | Self::TooMuchWork(_) | Self::TooLong { .. }
         )
     }
 }

@@ -11,6 +11,10 @@ use crate::world::{Moment, Observer};
 const SETTLE_TIMEOUT: Span = Span::from_secs(120);
 /// The most events of any schedule.
 const EVENTS_MAX: u64 = 10_000_000;
+/// After this many events of one line, their pace tells how many the whole line would take.
+const PACE_SAMPLE_EVENTS: u64 = 200_000;
+/// A cluster may calm down, so a line is refused only if its pace leads to this many times [`EVENTS_MAX`].
+const PACE_MARGIN: u64 = 100;
 /// A server may search all pending requests for each new one. Scenes about load stay below this number.
 const FREE_PENDING_REQUESTS: usize = 2_000;
 /// Beyond the free ones, this many pending requests make each step count once more.
@@ -74,11 +78,24 @@ impl Interpreter<'_> {
         }
 
         // Execute the events one by one to enforce the limit on their number, and then move the clock to the end.
+        let start = self.world().now();
+        let sample_end = self.world().events() + PACE_SAMPLE_EVENTS;
         while self.runner.has_step_by(until) {
             self.step(observer)?;
+            if self.world().events() == sample_end {
+                check_pace(self.world().now() - start, until.time - start)?;
+            }
         }
         self.runner.advance_to(until, &mut (observer, &mut self.observations));
         Ok(())
+    }
+
+    /// Executes this many events.
+    pub(super) fn step_times(&mut self, events: u64, observer: &mut dyn Observer) -> Result<(), LineProblem> {
+        if events > EVENTS_MAX {
+            return Err(LineProblem::TooManyEventsAhead(EVENTS_MAX));
+        }
+        (0..events).try_for_each(|_| self.step(observer))
     }
 
     /// Executes events until `find` returns a value. Returns `None` if `timeout` passes first, or no events are left.
@@ -142,4 +159,13 @@ impl Interpreter<'_> {
             Err(LineProblem::NoMoreEvents)
         }
     }
+}
+
+/// Fails if a line that lets `whole` pass is hopeless, given that its first [`PACE_SAMPLE_EVENTS`] have taken `sample`.
+fn check_pace(sample: Span, whole: Span) -> Result<(), LineProblem> {
+    let samples = whole.as_us() / sample.as_us().max(1);
+    if samples > PACE_MARGIN * EVENTS_MAX / PACE_SAMPLE_EVENTS {
+        return Err(LineProblem::TooManyEventsAhead(EVENTS_MAX));
+    }
+    Ok(())
 }
