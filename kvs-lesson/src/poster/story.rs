@@ -1,10 +1,8 @@
 //! The face of a poster that tells the author's whole run, in captioned panels like a comic strip.
 
-use std::slice;
-
 use super::html::{NARROW, div, image, responsive, text};
 use super::{BlockKind, cover};
-use crate::scene::{FIRST_PASSAGE, FreezeFrame, Passage, Scene, ScenePart, Still, StillKind};
+use crate::scene::{FIRST_PASSAGE, FreezeFrame, Scene, ScenePart, Still, StillKind};
 
 /// The height of a narrow stage in pixels, as in a live scene. Its clients stand below its servers.
 const NARROW_STAGE_HEIGHT: f64 = 350.0;
@@ -56,23 +54,15 @@ fn run(scene: &Scene, part: &ScenePart, kind: BlockKind) -> String {
         return wide_panel(&captions.join(" "), &ending, &once);
     }
 
-    let steps: String = passages
-        .iter()
-        .map(|passage| step(scene, passage, &each_step))
-        .collect();
-    let mut html = div("kvs-steps", &steps);
+    let steps = FreezeFrame::map_passages(scene, passages, &each_step, |passage, frame| {
+        let caption = passage.text.as_str().unwrap_or_default();
+        panel(caption, &draw(frame, &each_step, NARROW))
+    });
+    let mut html = div("kvs-steps", &steps.concat());
     if !once.is_empty() {
         html += &wide_panel("", &ending, &once);
     }
     html
-}
-
-fn step(scene: &Scene, passage: &Passage, pictures: &[StillKind]) -> String {
-    let frame = FreezeFrame::of_scene(scene, slice::from_ref(passage), passage.to, pictures);
-    panel(
-        passage.text.as_str().unwrap_or_default(),
-        &draw(&frame, pictures, NARROW),
-    )
 }
 
 /// Returns a panel that takes the whole width. `caption` is Markdown, and may be empty.

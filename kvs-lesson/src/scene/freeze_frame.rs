@@ -1,9 +1,11 @@
 //! One moment of a run, from which still pictures are drawn.
 
+use std::slice;
+
 use kvs_draw::board::Board;
 use kvs_draw::figure::{self, DisplayMode, Drawing, FigureNote, FigureOptions};
 use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
-use kvs_player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::store::{Figure, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -31,6 +33,10 @@ impl<'a> FreezeFrame<'a> {
     pub(crate) fn new(recording: &Recording, at: Time, options: StageOptions) -> Self {
         let mut player = Player::at(recording.clone(), at);
         player.finish_seek();
+        Self::of_player(player, options)
+    }
+
+    fn of_player(player: Player, options: StageOptions) -> Self {
         Self {
             player,
             options,
@@ -44,22 +50,55 @@ impl<'a> FreezeFrame<'a> {
     /// Stops the author's run at a time in the last of `passages`. The earlier ones only supply the author's notes.
     /// `pictures` are those that will be shown together.
     pub(crate) fn of_scene(scene: &Scene, passages: &'a [Passage], at: Time, pictures: &[StillKind]) -> Self {
+        let recording = &passages[passages.len() - 1].recording;
+        Self::new(recording, at, StageOptions::default()).in_scene(scene, passages, at, pictures)
+    }
+
+    /// Stops the author's run at the end of each of `passages`, and gives each of these frames to `draw`. A passage
+    /// that continues the one before it isn't played from the start again.
+    pub(crate) fn map_passages<T>(
+        scene: &Scene,
+        passages: impl IntoIterator<Item = &'a Passage>,
+        pictures: &[StillKind],
+        mut draw: impl FnMut(&Passage, &Self) -> T,
+    ) -> Vec<T> {
+        let mut drawings = Vec::new();
+        let mut last_player = None;
+        for passage in passages {
+            let Passage { recording, to, .. } = passage;
+            let stopped = match last_player.filter(|player| leads_to(player, recording)) {
+                Some(mut player) => {
+                    // Continuing can't be refused, and no screen has to be updated.
+                    let _changes = player.apply(Command::Continue(Box::new(recording.clone()), *to));
+                    player.finish_seek();
+                    Self::of_player(player, StageOptions::default())
+                }
+                None => Self::new(recording, *to, StageOptions::default()),
+            };
+            let frame = stopped.in_scene(scene, slice::from_ref(passage), *to, pictures);
+            drawings.push(draw(passage, &frame));
+            last_player = Some(frame.player);
+        }
+        drawings
+    }
+
+    /// Adds what the scene shows at the time `at` of the last of `passages`.
+    fn in_scene(mut self, scene: &Scene, passages: &'a [Passage], at: Time, pictures: &[StillKind]) -> Self {
         let passage = &passages[passages.len() - 1];
-        let mut frame = Self::new(&passage.recording, at, StageOptions::default());
-        frame.options = scene.stage_options(&frame.player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
-        frame.guarantees.clone_from(&scene.guarantees);
+        self.options = scene.stage_options(&self.player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
+        self.guarantees.clone_from(&scene.guarantees);
 
         // Figures show the notes only if there is no stage to show them.
-        frame.has_stage = pictures.contains(&StillKind::Stage);
-        if !frame.has_stage {
-            frame.notes = notes_until(passages, at);
+        self.has_stage = pictures.contains(&StillKind::Stage);
+        if !self.has_stage {
+            self.notes = notes_until(passages, at);
         }
         if let Some(puzzle) = &scene.puzzle {
             let mut attempt = Attempt::solved(puzzle.clone());
             attempt.take(Turn::Show(attempt.board().steps_ended_by(at)));
-            frame.board = Some(attempt.board());
+            self.board = Some(attempt.board());
         }
-        frame
+        self
     }
 
     /// Draws a picture of this size in pixels. A figure with many rows, or a stage with many servers, is taller.
@@ -105,6 +144,14 @@ impl<'a> FreezeFrame<'a> {
         };
         figure::draw(figure, &self.player, &options)
     }
+}
+
+/// Whether `recording` is the run of `player`, at most with further inputs.
+fn leads_to(player: &Player, recording: &Recording) -> bool {
+    let played = player.recording();
+    played.config == recording.config
+        && played.seed == recording.seed
+        && recording.inputs().starts_with(played.inputs())
 }
 
 /// Returns the author's notes that have appeared by the time `at`.

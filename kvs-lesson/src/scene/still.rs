@@ -3,8 +3,6 @@
 //! A file consists of panels, like a comic strip. Each panel shows one moment of the run, as a stack of pictures with
 //! an optional caption on top. A [`Still`] chooses the pictures and their size, and [`Moments`] chooses the panels.
 
-use std::slice;
-
 use kvs_draw::figure::{self, Drawing};
 use kvs_draw::markup::{Element, element, number};
 use kvs_draw::{STYLES, floor_to_usize};
@@ -113,28 +111,29 @@ impl<'a> Still<'a> {
         let columns = floor_to_usize((self.width + GAP) / (PANEL_WIDTH_MIN + GAP)).clamp(1, passages.len());
         let width = (self.width + GAP) / columns as f64 - GAP;
 
-        let mut panels = Vec::new();
-        for row in passages.chunks(columns) {
-            panels.extend(self.draw_row(scene, row, width));
-        }
-        self.render(scene.header.title.as_deref(), panels, columns)
-    }
-
-    /// Draws one row of captioned panels, one for each of `passages`. `width` is the width of each panel.
-    fn draw_row(&self, scene: &Scene, passages: &[&Passage], width: f64) -> Vec<StillPanel> {
         let mut panels: Vec<_> = passages
             .iter()
             .map(|passage| StillPanel::with_caption(&passage.text, width))
             .collect();
-        let caption_height = max_height(&panels);
-        for (passage, panel) in passages.iter().zip(&mut panels) {
+        // Align the pictures of a row below its tallest caption.
+        for row in panels.chunks_mut(columns) {
+            let caption_height = max_height(row);
+            for panel in row {
+                panel.height = caption_height;
+            }
+        }
+
+        let moments = FreezeFrame::map_passages(scene, passages.iter().copied(), self.pictures, |_, frame| {
+            self.draw_pictures(frame, width)
+        });
+        for (panel, drawings) in panels.iter_mut().zip(moments) {
             // A screen reader gets only the captions. Describing every picture would take too long to listen to.
             panel.is_described = !panel.description.is_empty();
-            // Align the pictures of a row below its tallest caption.
-            panel.height = caption_height;
-            self.add_moment(panel, scene, slice::from_ref(passage), passage.to);
+            for drawing in drawings {
+                panel.add(drawing);
+            }
         }
-        panels
+        self.render(scene.header.title.as_deref(), panels, columns)
     }
 
     fn render_single(&self, title: Option<&str>, panel: StillPanel) -> String {
@@ -183,9 +182,16 @@ impl<'a> Still<'a> {
     /// are only needed for the author's notes.
     fn add_moment(&self, panel: &mut StillPanel, scene: &Scene, passages: &[Passage], at: Time) {
         let frame = FreezeFrame::of_scene(scene, passages, at, self.pictures);
-        for picture in self.pictures {
-            panel.add(frame.draw(*picture, panel.width, self.height));
+        for drawing in self.draw_pictures(&frame, panel.width) {
+            panel.add(drawing);
         }
+    }
+
+    fn draw_pictures(&self, frame: &FreezeFrame<'_>, width: f64) -> Vec<Drawing> {
+        let pictures = self.pictures.iter();
+        pictures
+            .map(|picture| frame.draw(*picture, width, self.height))
+            .collect()
     }
 }
 

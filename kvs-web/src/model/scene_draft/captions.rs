@@ -16,7 +16,7 @@ use kvs_sim::schedule::Statement;
 use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
 use kvs_sim::{Input, TraceEvent};
 
-use super::replay::{play, start_of};
+use super::replay::{StepPlayer, start_of};
 use crate::model::zoo::resharding;
 
 /// A caption that would have more bytes than this leaves out what matters least.
@@ -29,22 +29,23 @@ pub(super) fn suggest(storyboard: &mut Storyboard, is_kept: impl Fn(usize) -> bo
     let mut told = Vec::new();
     let mut legs = Vec::new();
     let mut last_action = None;
+    let mut replay = StepPlayer::new(storyboard);
     for index in 0..storyboard.steps.len() {
         let step = &storyboard.steps[index];
-        let mut player = play(storyboard, step);
+        let player = replay.play(storyboard, step);
         let goes_on = storyboard
             .steps
             .get(index + 1)
             .is_some_and(|next| next.inputs.is_empty());
         let previous_end = storyboard.steps[..index].last().map(|previous| previous.end);
-        let mut words = Words::of(step, previous_end, &mut last_action, &mut player, goes_on);
+        let mut words = Words::of(step, previous_end, &mut last_action, player, goes_on);
         // The last caption stays on the screen, so it has to stand on its own.
         if index + 1 < storyboard.steps.len() {
             words.leave_out_repetitions(&mut told);
         } else {
-            words.add_blind_spot(&player);
+            words.add_blind_spot(player);
         }
-        legs.push(RequestLeg::of(step, &player));
+        legs.push(RequestLeg::of(step, player));
 
         // It is the author who becomes the network, and not the reader.
         let is_switch = !was_by_hand && stops_time(step);

@@ -1,21 +1,31 @@
-//! Replays a step of a storyboard as the zoo has shown it to the author.
+//! Replays the steps of a storyboard as the zoo has shown them to the author.
 
 use kvs_player::{Command, Following, Player};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
 
-/// Returns the zoo's player at the end of a step.
-pub(super) fn play(storyboard: &Storyboard, step: &StoryboardStep) -> Player {
-    let mut so_far = storyboard.recording.clone();
-    so_far.swap_tail(step.inputs.end, Vec::new());
-    let mut player = Player::new(Recording::new(so_far.config.clone(), so_far.seed));
-    player.set_following(Following::Rounds);
-    player.set_stops_by_hand(true);
-    // Loading can't be refused, and no screen has to be updated.
-    let _changes = player.apply(Command::Load(Box::new(so_far), step.end));
-    player.finish_seek();
-    player
+/// The zoo's player for the steps of one storyboard. It goes on from one step to the next, instead of starting over.
+pub(super) struct StepPlayer(Player);
+
+impl StepPlayer {
+    pub(super) fn new(storyboard: &Storyboard) -> Self {
+        let Recording { config, seed, .. } = &storyboard.recording;
+        let mut player = Player::new(Recording::new(config.clone(), *seed));
+        player.set_following(Following::Rounds);
+        player.set_stops_by_hand(true);
+        Self(player)
+    }
+
+    /// Returns the player at the end of a step, without the inputs of later steps.
+    pub(super) fn play(&mut self, storyboard: &Storyboard, step: &StoryboardStep) -> &mut Player {
+        let mut so_far = storyboard.recording.clone();
+        so_far.swap_tail(step.inputs.end, Vec::new());
+        // Continuing can't be refused, and no screen has to be updated.
+        let _changes = self.0.apply(Command::Continue(Box::new(so_far), step.end));
+        self.0.finish_seek();
+        &mut self.0
+    }
 }
 
 /// Returns the time of a step's action, if it has one.

@@ -1,12 +1,13 @@
 //! Chooses where a scene stops between the author's actions, so that each caption tells of one thing.
 
 use kvs_explain::rounds::{Flight, Round, RoundTrigger};
+use kvs_player::Player;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
 use kvs_sim::TICK;
 use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
 
-use super::replay::{play, start_of};
+use super::replay::{StepPlayer, start_of};
 
 /// A run is told round by round, as in the zoo, if that takes no more steps than this.
 const DETAILED_STEPS_MAX: usize = 14;
@@ -45,7 +46,11 @@ pub(super) fn choose(
     detail_of: impl Fn(&StoryboardStep) -> Option<bool>,
 ) -> Stops {
     let own_steps = storyboard.steps.iter().filter(|step| step.inputs.end > prepared);
-    let candidates: Vec<Vec<Stop>> = own_steps.clone().map(|step| candidates(storyboard, step)).collect();
+    let mut replay = StepPlayer::new(storyboard);
+    let candidates: Vec<Vec<Stop>> = own_steps
+        .clone()
+        .map(|step| candidates(step, replay.play(storyboard, step)))
+        .collect();
     let is_short = candidates.iter().map(|stops| 1 + stops.len()).sum::<usize>() <= DETAILED_STEPS_MAX;
 
     let mut times = Vec::new();
@@ -63,9 +68,9 @@ pub(super) fn choose(
     Stops { times, is_short }
 }
 
-fn candidates(storyboard: &Storyboard, step: &StoryboardStep) -> Vec<Stop> {
-    let player = play(storyboard, step);
-    let Some(began) = start_of(step, &player) else {
+/// `player` is at the end of the step.
+fn candidates(step: &StoryboardStep, player: &Player) -> Vec<Stop> {
+    let Some(began) = start_of(step, player) else {
         return Vec::new();
     };
     let mut stops = match player.episode() {
