@@ -82,7 +82,7 @@ fn start_button_opens_the_first_chapter() {
     page.click("[data-testid=start]");
 
     page.wait_for("main kvs-zoo");
-    assert_eq!(page.text("main h1"), "One server");
+    assert_eq!(page.text("main h1"), "Five stores");
 }
 
 #[test]

@@ -40,7 +40,11 @@ fn every_listing_has_code() {
         let html = html(&chapter);
         let listings = listings(&html);
 
-        assert!(!listings.is_empty(), "{chapter} has no listing");
+        assert_eq!(
+            listings.is_empty(),
+            chapter == "five-stores.html",
+            "{chapter}: only the tour has no listing"
+        );
         for code in listings {
             assert!(!code.trim().is_empty(), "{chapter} has an empty listing");
         }

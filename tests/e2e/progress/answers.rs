@@ -49,5 +49,5 @@ fn all_answers_are_printed() {
 
     page.use_print_styles();
 
-    assert_eq!(page.script(VISIBLE_RULES), "Rule 1. Rule 3. Rule 4. Rule 5.");
+    assert_eq!(page.script(VISIBLE_RULES), "Rule 1. Rule 3. Rule 4.");
 }

@@ -2,16 +2,16 @@
 
 use serde_json::{Value, json};
 
-use super::{badge_once_answered, book_address, local_storage, press_buttons};
+use super::{badge_once_answered, book_address, local_storage, press_buttons, scroll_to_scene};
 use crate::harness::axe::assert_accessible;
 use crate::harness::text::assert_contains;
 use crate::harness::{LAPTOP, Page, browse, site};
 
 pub(crate) const STATUS: &str = "#progress [role=status]";
 
-/// Solves the scene `first_flush` of `disk.html`, which asks for a read of a new price.
-fn solve_first_flush(page: &Page) {
-    press_buttons(page, "first_flush", &["set tea to 5", "read tea"]);
+/// Solves the scene `filters` of `disk.html`, which asks for a read of the key `rum`.
+fn solve_filters(page: &Page) {
+    press_buttons(page, "filters", &["rum"]);
 }
 
 /// Fills the storage with progress, a file of the reader, and an entry of another site. Returns all entries.
@@ -55,8 +55,8 @@ fn reader_resumes_with_the_progress_of_both_tabs() {
     let page = browse(LAPTOP);
     page.go(&book_address("disk.html"));
     let first_tab = page.go_in_new_tab(&book_address("disk.html"));
-    solve_first_flush(&page);
-    assert_eq!(badge_once_answered(&page, "first_flush"), "✓ Solved");
+    press_buttons(&page, "first_flush", &["set tea to 5", "read tea"]);
+    page.wait_for_text(".sidebar .active", "1 of 6 solved");
 
     // In the other tab, give up on one scene and solve another.
     page.show_tab(&first_tab);
@@ -74,8 +74,12 @@ fn reader_resumes_with_the_progress_of_both_tabs() {
 
     let top = "document.querySelector('[src$=\"/filters.kvs\"][data-live]')?.getBoundingClientRect().top";
     page.wait_until("the last scene is in view", &format!("return Math.abs({top}) < 200"));
-    assert_eq!(badge_once_answered(&page, "first_flush"), "✓ Solved");
-    assert_eq!(page.count(".answer[open]"), 3);
+    assert_eq!(badge_once_answered(&page, "filters"), "✓ Solved");
+    assert_eq!(
+        scroll_to_scene(&page, "first_flush").eval("element.dataset.solved"),
+        "✓ Solved"
+    );
+    assert_eq!(page.count(".answer[open]"), 2);
 }
 
 #[test]
@@ -108,7 +112,7 @@ fn start_over_keeps_what_other_books_have_saved() {
     });
     page.script(&format!("Object.assign(localStorage, {others})"));
     page.reload();
-    page.wait_for_text("#progress li", "1 of 10 solved");
+    page.wait_for_text("#progress li", "1 of 6 solved");
 
     page.script("window.confirm = () => true");
     page.click("[name=start-over]");
@@ -142,7 +146,7 @@ fn import_restores_an_export_without_overwriting_newer_files() {
         page.wait_for_text(STATUS, "File imported");
         assert_eq!(local_storage(&page), entries, "after the {attempt} import");
     }
-    page.wait_for_text("#progress li", "1 of 10 solved");
+    page.wait_for_text("#progress li", "1 of 6 solved");
     assert_accessible(&page, "the imported progress");
 }
 
@@ -229,9 +233,9 @@ fn open_chapter_with(fault: &str) -> Page {
 fn damaged_entries_are_ignored() {
     let page = open_chapter_with(DAMAGE_STORAGE);
 
-    solve_first_flush(&page);
+    solve_filters(&page);
 
-    let badge = badge_once_answered(&page, "first_flush").to_string();
+    let badge = badge_once_answered(&page, "filters").to_string();
     assert!(!badge.contains("can't save"), "{badge}");
     assert_eq!(page.script("return window.failure"), Value::Null);
 }
@@ -240,9 +244,9 @@ fn damaged_entries_are_ignored() {
 fn solved_scene_warns_if_the_storage_is_full() {
     let page = open_chapter_with(EXHAUST_QUOTA);
 
-    solve_first_flush(&page);
+    solve_filters(&page);
 
-    assert_contains(&badge_once_answered(&page, "first_flush").to_string(), "can't save");
+    assert_contains(&badge_once_answered(&page, "filters").to_string(), "can't save");
     assert_eq!(page.script("return window.failure"), Value::Null);
 }
 
@@ -250,9 +254,9 @@ fn solved_scene_warns_if_the_storage_is_full() {
 fn solved_scene_warns_if_the_storage_is_both_damaged_and_full() {
     let page = open_chapter_with(&format!("{DAMAGE_STORAGE}; {EXHAUST_QUOTA}"));
 
-    solve_first_flush(&page);
+    solve_filters(&page);
 
-    assert_contains(&badge_once_answered(&page, "first_flush").to_string(), "can't save");
+    assert_contains(&badge_once_answered(&page, "filters").to_string(), "can't save");
     assert_eq!(page.script("return window.failure"), Value::Null);
 }
 
@@ -260,9 +264,9 @@ fn solved_scene_warns_if_the_storage_is_both_damaged_and_full() {
 fn solved_scene_warns_if_the_storage_is_blocked() {
     let page = open_chapter_with(BLOCK_STORAGE);
 
-    solve_first_flush(&page);
+    solve_filters(&page);
 
-    assert_contains(&badge_once_answered(&page, "first_flush").to_string(), "can't save");
+    assert_contains(&badge_once_answered(&page, "filters").to_string(), "can't save");
     assert_eq!(page.script("return window.failure"), Value::Null);
 }
 

@@ -23,7 +23,7 @@ fn solving_the_front_page_puzzle_leads_to_the_first_chapter() {
         page.wait_for("[data-node=Bob][aria-label*='meet has no value']");
 
         page.click("[data-testid=first-chapter]");
-        page.wait_for_text("main h1", "One server");
+        page.wait_for_text("main h1", "Five stores");
     }
 }
 
