@@ -152,6 +152,7 @@ impl Playthrough {
     fn record_action(&mut self, changes: Changes) {
         self.has_begun = true;
         self.has_acted = true;
+        self.has_played_on = self.success.is_some() || self.chosen_answer.is_some();
         self.wants_hint = false;
         if changes.run {
             self.goal_checker = GoalChecker::default();

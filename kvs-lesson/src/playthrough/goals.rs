@@ -91,6 +91,7 @@ impl Playthrough {
         };
         let only_config = (!is_about_settings).then_some(authors_config);
         self.result = Some(result_of(task, player.config(), only_config, &mut holds).into());
+        self.has_played_on = false;
     }
 
     /// Says why `goal` doesn't hold, unless the reader has done everything right so far, and only a request is missing.

@@ -71,6 +71,8 @@ pub struct Playthrough {
     was_won: bool,
     /// Whether the reader has changed the run of this passage.
     has_acted: bool,
+    /// Whether the reader has changed the run since a success or an answer was explained.
+    has_played_on: bool,
     /// The positions to which the reader has moved sliders, indexed like the header's controls.
     slider_positions: Vec<Option<usize>>,
     goal_checker: GoalChecker,
@@ -159,6 +161,7 @@ impl Playthrough {
             wants_hint: false,
             was_won: false,
             has_acted: false,
+            has_played_on: false,
             slider_positions: vec![None; scene.header.controls.len()],
             goal_checker: GoalChecker::default(),
             must_recheck_goals: false,

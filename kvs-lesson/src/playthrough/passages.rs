@@ -146,6 +146,7 @@ impl Playthrough {
         self.passage = index;
         self.chosen_answer = None;
         self.success = None;
+        self.has_played_on = false;
         self.state = match self.current_passage().text {
             PassageText::None | PassageText::Say(_) => return self.play_passage(player),
             PassageText::Ask(_) => PassageState::Asking,

@@ -29,6 +29,8 @@ pub struct TextBelow<'a> {
     /// Whether the task had been completed before the reader changed a setting. If so, a miss describes the effect of
     /// that change rather than a failure.
     pub was_won: bool,
+    /// Whether the success message or the explanations are about the run before the reader's last change.
+    pub is_outdated: bool,
     /// The question whose answers are shown. It may follow a task.
     pub question: Option<&'a Question>,
     /// The index of the reader's answer.
@@ -69,6 +71,7 @@ impl Playthrough {
         TextBelow {
             feedback: self.feedback.as_ref(),
             was_won: self.was_won,
+            is_outdated: self.has_played_on && is_over,
             ..below
         }
     }

@@ -8,6 +8,9 @@ use crate::emphasis::without_markup;
 use crate::playthrough::{Feedback, Playthrough, Success, TextAbove, TextBelow, foreseeable_texts};
 use crate::scene::{Question, Scene};
 
+/// Introduces words that the picture may no longer bear out.
+const OUTDATED: &str = "Before your last change:";
+
 impl SceneWords {
     /// Returns the words for the current moment of a scene that is neither a puzzle nor a game.
     pub fn of_story(playthrough: &Playthrough, player: &Player) -> Self {
@@ -73,6 +76,12 @@ fn arrange(scene: &Scene, above: TextAbove<'_>, below: TextBelow<'_>) -> SceneWo
         }
         (None, _) => {}
     }
+    if below.is_outdated {
+        words.label = match words.mood {
+            Mood::Won => format!("{} {OUTDATED}", words.label),
+            _ => OUTDATED.into(),
+        };
+    }
     words.conclusion = below.conclusion.unwrap_or_default().into();
     words
 }
@@ -109,7 +118,7 @@ fn explanation(question: &Question, chosen: usize) -> SceneWords {
 
     let mut words = words.with_feedback(Mood::Wrong, &format!("✕ You said: {said}"), &answer.why);
     if let Some(right) = question.answers.iter().find(|answer| answer.is_right) {
-        words.note = format!("✓ The answer: {} — {}", right.text, right.why);
+        words.note = format!("**✓ The answer: {}** — {}", without_markup(&right.text), right.why);
     }
     words
 }

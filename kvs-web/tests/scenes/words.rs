@@ -64,6 +64,18 @@ fn a_result_is_that_of_the_readers_setting() {
 }
 
 #[test]
+fn a_result_is_dated_once_the_reader_plays_on() {
+    let mut reader = open(MERGE);
+    reader.act(Input::HealAll).unwrap();
+    result(&mut reader);
+    assert_eq!(words(&reader).label, "✓ You did it.");
+
+    reader.act(Input::Crash(R1)).unwrap();
+    reader.wait(30_000).unwrap();
+    assert_eq!(words(&reader).label, "✓ You did it. Before your last change:");
+}
+
+#[test]
 fn a_result_is_that_of_the_readers_run() {
     for (crashed, expected) in [
         (None, "Two servers are enough."),
