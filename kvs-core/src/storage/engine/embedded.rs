@@ -157,7 +157,10 @@ impl EmbeddedDbStorage {
     }
 
     fn apply_in_memory(&mut self, effect: BatchEffect) {
-        self.memtable.extend(effect.entries);
+        self.memtable.merge(&effect.entries, |old, new| {
+            old.clone_from(new);
+            true
+        });
         self.manifest.generation = effect.generation;
     }
 
