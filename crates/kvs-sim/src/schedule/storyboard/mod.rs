@@ -95,12 +95,16 @@ impl Storyboard {
         let mut rehearsals_left = ROUNDING_EVENTS_MAX / (1 + played[takes.len()].world().events());
         for index in (0..takes.len()).rev() {
             for precision in ROUNDINGS {
-                let mut rounded = scripts.clone();
-                rounded[index] = script(index, precision);
-                if rounded == scripts || rehearsals_left == 0 {
+                if rehearsals_left == 0 {
+                    break;
+                }
+                let rounded_script = script(index, precision);
+                if rounded_script == scripts[index] {
                     continue;
                 }
                 rehearsals_left -= 1;
+                let mut rounded = scripts.clone();
+                rounded[index] = rounded_script;
                 if let Some(rehearsed) = rehearse_faithfully(&rounded) {
                     (scripts, states) = (rounded, rehearsed);
                     break;
