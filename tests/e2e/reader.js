@@ -17,6 +17,8 @@ window.reader = (() => {
   const REST_MAX_MS = 220;
   /** The least height that the texts of a frame must leave to its picture or its code. */
   const PICTURE_MIN = 200;
+  /** The same for a stage that has only one row: a client and its server. */
+  const ROW_MIN = 150;
   /** The outer box of a scene. */
   const FRAME = ".scene > :is(.scene-box, .scene-trial, .workbench)";
   /** The parts of a frame that may scroll. */
@@ -438,8 +440,9 @@ window.reader = (() => {
     if (excess > 0) flaws.push(`it is ${Math.ceil(excess)} px too high`);
     if (frame.left < 0 || frame.right > innerWidth) flaws.push("it is too wide");
     const panes = scene.all(".canvas, .bench-picture, kvs-editor").filter(isShown);
+    const least = scene.find("[data-size=row]") ? ROW_MIN : PICTURE_MIN;
     for (const { clientHeight, className, localName } of panes)
-      if (clientHeight < PICTURE_MIN) flaws.push(`its ${className || localName} is only ${clientHeight} px high`);
+      if (clientHeight < least) flaws.push(`its ${className || localName} is only ${clientHeight} px high`);
     for (const { scrollHeight, clientHeight, textContent } of scene
       .all(".scene-box:not(.scene-board) .scene-said")
       .filter(isShown))
@@ -595,19 +598,23 @@ window.reader = (() => {
     look: (words) => each(words, look),
     fail: (words) => each(words, fail),
 
-    /** Returns after how many screens the first stage is half shown, and whether it gets frames in and out of sight. */
+    /**
+     * Returns after how many screens the first picture is half shown, whether it is a puzzle, which has no clock, and
+     * whether it gets frames in and out of sight.
+     */
     async first() {
       const scene = await Scene.open(document.querySelector("kvs-zoo:not(details *)"));
-      const { top, height } = scene.find(".stage").getBoundingClientRect();
+      const { top, height } = scene.find(".scene-panes, .board").getBoundingClientRect();
       const screensFromTop = (scrollY + top + height / 2) / innerHeight;
-      await scene.press("show");
+      const isPuzzle = scene.find(".scene-board") !== null;
+      if (!(await scene.press("show"))) await scene.press("answer");
       await watch(FRAME_MS);
       const playsInView = requested.size > 0;
       const room = document.querySelector("main").appendChild(document.createElement("div"));
       room.style.height = "300vh";
       room.scrollIntoView({ behavior: "instant", block: "end" });
       await observed();
-      return { screensFromTop, playsInView, playsOutOfView: requested.size > 0 };
+      return { screensFromTop, isPuzzle, playsInView, playsOutOfView: requested.size > 0 };
     },
   };
 })();
