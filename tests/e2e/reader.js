@@ -598,15 +598,11 @@ window.reader = (() => {
     look: (words) => each(words, look),
     fail: (words) => each(words, fail),
 
-    /**
-     * Returns after how many screens the first picture is half shown, whether it is a puzzle, which has no clock, and
-     * whether it gets frames in and out of sight.
-     */
+    /** Returns after how many screens the first picture is half shown, and whether it plays in and out of sight. */
     async first() {
       const scene = await Scene.open(document.querySelector("kvs-zoo:not(details *)"));
-      const { top, height } = scene.find(".scene-panes, .board").getBoundingClientRect();
+      const { top, height } = scene.find(".scene-panes, .stage").getBoundingClientRect();
       const screensFromTop = (scrollY + top + height / 2) / innerHeight;
-      const isPuzzle = scene.find(".scene-board") !== null;
       if (!(await scene.press("show"))) await scene.press("answer");
       await watch(FRAME_MS);
       const playsInView = requested.size > 0;
@@ -614,7 +610,7 @@ window.reader = (() => {
       room.style.height = "300vh";
       room.scrollIntoView({ behavior: "instant", block: "end" });
       await observed();
-      return { screensFromTop, isPuzzle, playsInView, playsOutOfView: requested.size > 0 };
+      return { screensFromTop, playsInView, playsOutOfView: requested.size > 0 };
     },
   };
 })();

@@ -51,8 +51,7 @@ fn every_chapter_opens_with_a_cluster_that_plays_while_in_view() {
             let case = format!("{chapter} at {size:?}");
             let screens = scene["screensFromTop"].as_f64().expect("a number");
             assert!(screens <= 2.0, "{case}: the cluster comes after {screens:.1} screens");
-            let plays = scene["playsInView"] == true || scene["isPuzzle"] == true;
-            assert!(plays, "{case}: it doesn't play in view");
+            assert_eq!(scene["playsInView"], true, "{case}: it doesn't play in view");
             assert_eq!(scene["playsOutOfView"], false, "{case}: it plays out of view");
             assert_eq!(page.script(CONTENT_FITS), true, "{case}: the content is too wide");
         }

@@ -56,20 +56,20 @@ fn reader_resumes_with_the_progress_of_both_tabs() {
     page.go(&book_address("disk.html"));
     let first_tab = page.go_in_new_tab(&book_address("disk.html"));
     press_buttons(&page, "first_flush", &["set tea to 5", "read tea"]);
-    page.wait_for_text(".sidebar .active", "1 of 6 solved");
+    page.wait_for_text(".sidebar .active", "1 of 7 solved");
 
     // In the other tab, give up on one scene and solve another.
     page.show_tab(&first_tab);
     press_buttons(&page, "delete", &["Show me"]);
     assert_eq!(badge_once_answered(&page, "delete"), Value::Null);
     let last_scene = press_buttons(&page, "filters", &["rum"]);
-    page.wait_for_text(".sidebar .active", "2 of 6 solved");
+    page.wait_for_text(".sidebar .active", "2 of 7 solved");
     // The browser reports the scrolling with its next frame.
     last_scene.eval("element.scrollIntoView(), new Promise(requestAnimationFrame)");
 
     // Resume from the front page.
     page.go(site());
-    page.wait_for_text("[data-testid=front] .tracks [href$='disk.html']", "2 of 6 solved");
+    page.wait_for_text("[data-testid=front] .tracks [href$='disk.html']", "2 of 7 solved");
     page.click(".go-on");
 
     let top = "document.querySelector('[src$=\"/filters.kvs\"][data-live]')?.getBoundingClientRect().top";
@@ -112,7 +112,7 @@ fn start_over_keeps_what_other_books_have_saved() {
     });
     page.script(&format!("Object.assign(localStorage, {others})"));
     page.reload();
-    page.wait_for_text("#progress li", "1 of 6 solved");
+    page.wait_for_text("#progress li", "1 of 7 solved");
 
     page.script("window.confirm = () => true");
     page.click("[name=start-over]");
@@ -146,7 +146,7 @@ fn import_restores_an_export_without_overwriting_newer_files() {
         page.wait_for_text(STATUS, "File imported");
         assert_eq!(local_storage(&page), entries, "after the {attempt} import");
     }
-    page.wait_for_text("#progress li", "1 of 6 solved");
+    page.wait_for_text("#progress li", "1 of 7 solved");
     assert_accessible(&page, "the imported progress");
 }
 
