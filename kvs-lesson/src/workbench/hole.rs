@@ -17,9 +17,10 @@ use std::rc::Rc;
 
 use kvs_interpreter::Program;
 use kvs_process::model::Outcome;
+use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_search::explore::{Counterexample, Style, Tally, stall_after, with_readable_data};
-use kvs_search::moves::Move;
+use kvs_search::moves::{Move, Play};
 use kvs_search::search::SearchVerdict;
 use kvs_sim::schedule::Schedule;
 use kvs_sim::world::Moment;
@@ -192,16 +193,12 @@ impl Tester {
             scene,
             moves: Some(&[]),
         };
-        let play = setup.play(&self.with_reader_code(&self.config))?;
-        self.config.server_ids().find_map(|server| {
-            let mut runner = play.runner().clone();
-            runner.act(Input::Crash(server), &mut ()).ok()?;
-            let stall = stall_after(runner.recording(), &mut Tally::default())?;
-            // The setup may have taken a key that can be written only once. The store is then right to refuse a put.
-            let mut endings = stall.evidence.iter().filter_map(|request| request.ended.as_ref());
-            let has_reply = endings.any(|ended| matches!(ended.outcome, Outcome::Ok(_)));
-            (!has_reply).then_some(stall)
-        })
+        let readers = setup.play(&self.with_reader_code(&self.config))?;
+        let books = setup.play(&self.config)?;
+        // A client of the setup may insist on the crashed server. The reader isn't to blame for that.
+        self.config
+            .server_ids()
+            .find_map(|server| stall_without(server, &readers).filter(|_| stall_without(server, &books).is_none()))
     }
 
     /// Compares the reader's code with the book's answer in random runs, until the `RANDOM_WORK` budget is spent.
@@ -241,4 +238,15 @@ impl Tester {
         reply(TaskReply::Passed(TestPhase::Search, runs));
         Ok(TestVerdict::MatchesReference(strict.compared_steps()))
     }
+}
+
+/// Crashes a server at the end of `play`, and returns the run if requests then go unanswered.
+fn stall_without(server: NodeId, play: &Play) -> Option<Counterexample> {
+    let mut runner = play.runner().clone();
+    runner.act(Input::Crash(server), &mut ()).ok()?;
+    let stall = stall_after(runner.recording(), &mut Tally::default())?;
+    // The setup may have taken a key that can be written only once. The store is then right to refuse a put.
+    let mut endings = stall.evidence.iter().filter_map(|request| request.ended.as_ref());
+    let has_reply = endings.any(|ended| matches!(ended.outcome, Outcome::Ok(_)));
+    (!has_reply).then_some(stall)
 }
