@@ -19,7 +19,7 @@ pub enum TestPhase {
     Search,
 }
 
-/// A worker's reply to a [`WorkerTask`].
+/// A worker's reply to a [`WorkerTask`](super::WorkerTask).
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum TaskReply {
     /// The text that was checked, and its first error.

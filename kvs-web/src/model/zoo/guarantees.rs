@@ -1,7 +1,7 @@
 //! Lists the guarantees that a store gives, and those that it lacks.
 //!
 //! Each missing guarantee has a "Show me" button, which plays an [`Example`] of a violation. If none of the
-//! [handwritten examples](super::examples) fits the store, [`search_against`] looks for one among random runs.
+//! [handwritten examples](crate::model::examples) fits the store, [`search_against`] looks for one among random runs.
 
 use kvs_lesson::share::{self, ShareError};
 use kvs_lesson::words::sentence;
