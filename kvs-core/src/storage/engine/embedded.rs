@@ -151,12 +151,12 @@ impl EmbeddedDbStorage {
         for (number, record) in (1..).zip(log.records) {
             self.log_record_bytes += (HEADER_BYTES + record.len()) as u64;
             let effect = decode_record(&name, number, record)?;
-            self.apply_in_memory(effect);
+            self.apply_in_memory(&effect);
         }
         Ok(log.end == LogEnd::Torn)
     }
 
-    fn apply_in_memory(&mut self, effect: BatchEffect) {
+    fn apply_in_memory(&mut self, effect: &BatchEffect) {
         self.memtable.merge(&effect.entries, |old, new| {
             old.clone_from(new);
             true
@@ -178,9 +178,9 @@ impl EmbeddedDbStorage {
     }
 
     /// Appends the effect of a batch to the log, applies it in memory, and flushes if the log is full.
-    fn write(&mut self, files: &mut dyn Files, effect: BatchEffect) -> Result<(), StorageFault> {
+    fn write(&mut self, files: &mut dyn Files, effect: &BatchEffect) -> Result<(), StorageFault> {
         let synced_length = if self.options.sync { self.log_file_bytes } else { 0 };
-        let SealedRecord { bytes, frame_length } = sealed(&effect, self.log_file_bytes, synced_length, [0; SEAL_WORDS]);
+        let SealedRecord { bytes, frame_length } = sealed(effect, self.log_file_bytes, synced_length, [0; SEAL_WORDS]);
         let name = log_name(self.manifest.log);
         files.append(&name, &bytes)?;
         if self.options.sync {
@@ -324,7 +324,7 @@ impl Storage for EmbeddedDbStorage {
         self.check_usable()?;
         let current = |key: &Key| self.get(files, key);
         let Plan { effect, versions } = Plan::new(batch, self.manifest.generation, self.counts_deletions, current)?;
-        if let Err(fault) = self.write(files, effect) {
+        if let Err(fault) = self.write(files, &effect) {
             self.mark_broken(&fault);
             return Err(fault.into());
         }
