@@ -180,6 +180,17 @@ fn example_in_the_language_description_runs() {
 }
 
 #[test]
+fn line_far_beyond_the_limit_on_events_is_refused_early() {
+    for line in ["step 4000000000", "run 1000000000s"] {
+        let schedule = parse_schedule(&format!("zoo raft\n{line}")).unwrap();
+
+        let failure = schedule.run(&mut ()).failure.expect("a refusal").to_string();
+
+        assert!(failure.contains("would take more than 10000000 events"), "{failure}");
+    }
+}
+
+#[test]
 fn failed_run_is_recorded_up_to_the_failed_line() {
     let schedule = parse_schedule(
         "put k=x -> R1 expect ok
