@@ -183,6 +183,18 @@ impl<K: Ord + Clone, V: Clone> SortedMap<K, V> {
         )
     }
 
+    /// Like [`merge`](Self::merge), and keeps the greater value of each key that both maps have.
+    pub fn keep_greater(&mut self, other: &Self) -> bool
+    where
+        V: Ord + Copy,
+    {
+        self.merge(other, |mine, theirs| {
+            let is_new = *theirs > *mine;
+            *mine = (*mine).max(*theirs);
+            is_new
+        })
+    }
+
     /// Removes the entry with this key and returns its value.
     pub fn remove<Q: Ord + ?Sized>(&mut self, key: &Q) -> Option<V>
     where

@@ -42,13 +42,6 @@ impl Dependencies {
 /// Keeps the greater version of each key.
 impl Merge for Dependencies {
     fn merge(&mut self, other: &Self) -> bool {
-        let mut changed = false;
-        for (key, version) in &other.0 {
-            if self.0.get(key) < Some(version) {
-                self.0.insert(key.clone(), *version);
-                changed = true;
-            }
-        }
-        changed
+        self.0.keep_greater(&other.0)
     }
 }

@@ -133,13 +133,8 @@ impl VectorClock {
 
 impl Merge for VectorClock {
     fn merge(&mut self, other: &Self) -> bool {
-        let raise = |mine: &mut u64, theirs: &u64| {
-            let is_new = *theirs > *mine;
-            *mine = (*mine).max(*theirs);
-            is_new
-        };
         // Without a new write, the clock goes on sharing its memory with its clones.
-        !self.has_seen(other) && self.0.merge(&other.0, raise)
+        !self.has_seen(other) && self.0.keep_greater(&other.0)
     }
 }
 
