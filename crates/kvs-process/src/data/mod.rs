@@ -64,7 +64,11 @@ impl<T: Clone + Debug + PartialEq + Serialize + DeserializeOwned + Send + Sync +
 /// Encodes a value. Fails the run if its type can't be encoded.
 pub fn to_bytes<T: Serialize>(value: &T) -> Vec<u8> {
     // Most messages and records fit, while an empty buffer would grow four times.
-    let buffer = Vec::with_capacity(128);
+    append_bytes(Vec::with_capacity(128), value)
+}
+
+/// Like [`to_bytes`], at the end of a buffer.
+pub fn append_bytes<T: Serialize>(buffer: Vec<u8>, value: &T) -> Vec<u8> {
     postcard::to_extend(value, buffer)
         .unwrap_or_else(|error| fail(format!("can't encode a `{}`: {error}", type_name::<T>())))
 }

@@ -32,12 +32,14 @@ use serde::de::{Deserialize, DeserializeOwned};
 use xxhash_rust::xxh64::xxh64;
 
 use super::StorageFault;
-use crate::data::to_bytes;
+use crate::data::append_bytes;
 
 /// The size of each length, offset and checksum: a little-endian `u64`.
 const WORD_BYTES: usize = 8;
 /// The size in bytes of a frame's header, which consists of the length and the checksum.
 pub const HEADER_BYTES: usize = 2 * WORD_BYTES;
+/// Most records take fewer bytes with their header and seal, so that their buffer never has to grow.
+const USUAL_RECORD_BYTES: usize = 256;
 /// The unit in which disks write.
 const SECTOR_BYTES: usize = 512;
 /// The number of `u64`s that precede the `promise` field in an encoded `Seal`: one for `from`, and one for `synced`.
@@ -51,17 +53,22 @@ fn checksum(bytes: &[u8]) -> [u8; WORD_BYTES] {
 
 /// Encodes a record, and puts its length and checksum before it.
 pub fn frame(record: &impl Serialize) -> Vec<u8> {
-    framed(&to_bytes(record))
+    // The header depends on the body, so leave room for it.
+    let mut frame = Vec::with_capacity(USUAL_RECORD_BYTES);
+    frame.resize(HEADER_BYTES, 0);
+    let mut frame = append_bytes(frame, record);
+    let (header, body) = frame.split_at_mut(HEADER_BYTES);
+    header.copy_from_slice(header_of(body).as_flattened());
+    frame
 }
 
 /// Puts the length and the checksum before an encoded record.
 pub fn framed(body: &[u8]) -> Vec<u8> {
-    // In a log, a seal follows.
-    let mut frame = Vec::with_capacity(HEADER_BYTES + body.len() + seal_length(PROMISE_WORDS_MAX));
-    frame.extend_from_slice(&(body.len() as u64).to_le_bytes());
-    frame.extend_from_slice(&checksum(body));
-    frame.extend_from_slice(body);
-    frame
+    [header_of(body).as_flattened(), body].concat()
+}
+
+fn header_of(body: &[u8]) -> [[u8; WORD_BYTES]; 2] {
+    [(body.len() as u64).to_le_bytes(), checksum(body)]
 }
 
 /// Takes the next frame off the front and returns its body. Returns None if the frame is missing, incomplete or
@@ -123,14 +130,12 @@ const fn seal_length(promise_words: usize) -> usize {
 }
 
 impl<const WORDS: usize> Seal<WORDS> {
-    fn encode(&self) -> Vec<u8> {
-        let words = [self.from as u64, self.synced as u64].into_iter().chain(self.promise);
-        let mut bytes = Vec::with_capacity(seal_length(WORDS));
-        for word in words {
+    fn append_to(&self, bytes: &mut Vec<u8>) {
+        let start = bytes.len();
+        for word in [self.from as u64, self.synced as u64].into_iter().chain(self.promise) {
             bytes.extend(word.to_le_bytes());
         }
-        bytes.extend(checksum(&bytes));
-        bytes
+        bytes.extend(checksum(&bytes[start..]));
     }
 
     /// Decodes the seal at the start of `bytes`, which lie at `position` in their file. None if no intact seal is
@@ -169,14 +174,12 @@ pub fn sealed<const WORDS: usize>(
 ) -> SealedRecord {
     let mut bytes = frame(record);
     let frame_length = bytes.len();
-    bytes.extend(
-        Seal {
-            from: log_length,
-            synced,
-            promise,
-        }
-        .encode(),
-    );
+    let seal = Seal {
+        from: log_length,
+        synced,
+        promise,
+    };
+    seal.append_to(&mut bytes);
     SealedRecord { bytes, frame_length }
 }
 

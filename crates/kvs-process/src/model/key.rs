@@ -58,9 +58,12 @@ macro_rules! bounded_string {
             ///
             /// Fails if the text has more than [`Self::CHARS_MAX`] characters.
             pub fn new(text: &str) -> Result<Self, TooLong> {
-                let length = u32::try_from(text.chars().count()).unwrap_or(u32::MAX);
-                if length > $limit {
-                    return Err(TooLong { what: $what, limit: $limit, length });
+                // No text has more characters than bytes, so most need no counting.
+                if text.len() > $limit {
+                    let length = u32::try_from(text.chars().count()).unwrap_or(u32::MAX);
+                    if length > $limit {
+                        return Err(TooLong { what: $what, limit: $limit, length });
+                    }
                 }
                 Ok(Self(text.into()))
             }

@@ -6,6 +6,8 @@
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 
+use serde_bytes::ByteBuf;
+
 use crate::disk::journal::Journal;
 use crate::disk::{Disk, StorageFault};
 
@@ -17,9 +19,9 @@ pub(super) type SharedWriter = Arc<dyn Fn(&mut Arc<Disk>) + Send + Sync>;
 pub(super) struct SavedState {
     /// The journal that stores the saved value on disk, or `None` until the process first calls `save` or `load`. It is
     /// opened lazily, because a process that calls neither may use the same file names for a journal of its own.
-    journal: Option<Journal<Vec<u8>, ()>>,
+    journal: Option<Journal<ByteBuf, ()>>,
     /// The encoded value. None if nothing has been saved or loaded.
-    pub(super) bytes: Option<Vec<u8>>,
+    pub(super) bytes: Option<ByteBuf>,
     /// Whether `bytes` has to be written to the disk.
     pub(super) has_changed: bool,
     /// A writer for each `SharedDisk` that the process has created since it booted.
@@ -44,7 +46,7 @@ impl SavedState {
 
     /// Replaces the value in memory. It reaches the disk with the next [`write`](Self::write).
     pub(super) fn set(&mut self, bytes: Vec<u8>) {
-        self.bytes = Some(bytes);
+        self.bytes = Some(bytes.into());
         self.has_changed = true;
     }
 

@@ -66,7 +66,7 @@ impl SharedDisk {
     pub fn load<T: DeserializeOwned>(&self) -> Result<Option<T>, StorageFault> {
         let Cache { disk, saved } = &mut *self.lock();
         saved.open(disk)?;
-        Ok(saved.bytes.as_deref().map(decode))
+        Ok(saved.bytes.as_ref().map(|bytes| decode(bytes)))
     }
 
     /// Returns a function that flushes this handle's new writes to the server's disk.

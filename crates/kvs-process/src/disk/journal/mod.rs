@@ -21,7 +21,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::frame::{LogEnd, UNREADABLE, decode_record, last_promise, read_log, sealed, skip_frame};
-use crate::disk::{Disk, StorageFault};
+use crate::disk::{Disk, DiskWrite, StorageFault};
 
 /// Below this size, writing a snapshot takes hardly longer than any other write.
 const SMALL_SNAPSHOT_BYTES: usize = 64 * 1024;
@@ -128,7 +128,7 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
     /// Appends a record, but does not sync it. Send messages that depend on it with
     /// [`Context::durably`](crate::process::Context::durably).
     pub fn append(&mut self, disk: &mut Disk, record: &R) {
-        append(&file_name(self.prefix, self.generation), record, self.promise, disk);
+        append(file_name(self.prefix, self.generation), record, self.promise, disk);
         self.records += 1;
     }
 
@@ -165,7 +165,7 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
         self.generation += 1;
         self.records = 0;
         let file = file_name(self.prefix, self.generation);
-        append(&file, snapshot, self.promise, disk);
+        append(file.clone(), snapshot, self.promise, disk);
 
         // The snapshot must be durable before the files that it replaces are removed.
         disk.sync(&file);
@@ -180,7 +180,8 @@ impl<S: Serialize + DeserializeOwned, R: Serialize + DeserializeOwned, const WOR
 }
 
 fn file_name(prefix: &str, generation: u64) -> String {
-    format!("{prefix}{generation}")
+    // Each write needs the name, and `format!` would take a tenth of its time.
+    [prefix, itoa::Buffer::new().format(generation)].concat()
 }
 
 /// Returns the numbers of all journal files, oldest first, including files that the disk has lost.
@@ -194,10 +195,11 @@ fn generations(prefix: &str, disk: &Disk) -> Vec<u64> {
     generations
 }
 
-fn append<const WORDS: usize>(file: &str, record: &impl Serialize, promise: [u64; WORDS], disk: &mut Disk) {
-    let length = disk.read(file).map_or(0, <[u8]>::len);
-    let durable_length = disk.read_medium(file).map_or(0, <[u8]>::len);
-    disk.append(file, &sealed(record, length, durable_length, promise).bytes);
+fn append<const WORDS: usize>(file: String, record: &impl Serialize, promise: [u64; WORDS], disk: &mut Disk) {
+    let length = disk.read(&file).map_or(0, <[u8]>::len);
+    let durable_length = disk.read_medium(&file).map_or(0, <[u8]>::len);
+    let bytes = sealed(record, length, durable_length, promise).bytes;
+    disk.write(DiskWrite::Append { file, bytes });
 }
 
 /// Reads the snapshot and the records in one file, and checks that no synced record is missing.

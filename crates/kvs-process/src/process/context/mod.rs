@@ -165,7 +165,7 @@ impl<P: Protocol<M>, M> Context<'_, P, M> {
     #[track_caller]
     pub fn load<T: DeserializeOwned>(&mut self) -> Option<T> {
         self.open_saved();
-        self.saved.bytes.as_deref().map(decode)
+        self.saved.bytes.as_ref().map(|bytes| decode(bytes))
     }
 
     #[track_caller]
