@@ -1,5 +1,6 @@
 //! The storage engines, on a simulated disk and in a real directory.
 
+mod block_cache;
 mod cleanup;
 mod conditional_put;
 mod crash_points;

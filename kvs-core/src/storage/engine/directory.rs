@@ -7,6 +7,7 @@
 use alloc::borrow::{Cow, ToOwned};
 use alloc::collections::BTreeMap;
 use alloc::string::{String, ToString};
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cell::RefCell;
 use std::fs::{self, File, OpenOptions};
@@ -15,6 +16,8 @@ use std::path::{Path, PathBuf};
 
 use kvs_process::disk::SyncedEnd;
 
+use super::block_cache::BlockCache;
+use super::files::read_verified;
 use super::ledger::{LEDGER, Ledger, LedgerEntry, NEW_LEDGER};
 use super::lock::{DirectoryLock, LOCK};
 use super::{Files, StorageFault};
@@ -44,6 +47,7 @@ pub struct Directory {
     incarnation: u32,
     /// Open file handles, for reading and appending.
     handles: RefCell<BTreeMap<String, File>>,
+    blocks: RefCell<BlockCache>,
     ledger: Ledger,
     /// Synced files whose names may not be durable yet. They enter the ledger at the next sync of the directory.
     pending_entries: BTreeMap<String, LedgerEntry>,
@@ -81,6 +85,7 @@ impl Directory {
             header: header.to_vec(),
             incarnation: 0,
             handles: RefCell::default(),
+            blocks: RefCell::new(BlockCache::new()),
             ledger,
             pending_entries: BTreeMap::new(),
             losses: BTreeMap::new(),
@@ -150,10 +155,12 @@ impl Directory {
     }
 
     /// Drops the records of files that are about to be emptied, renamed or removed, so that this isn't seen as a loss.
+    /// Also drops their cached blocks.
     fn forget(&mut self, files: &[&str]) -> Result<(), StorageFault> {
         for file in files {
             self.pending_entries.remove(*file);
             self.losses.remove(*file);
+            self.blocks.get_mut().forget(file);
         }
         self.ledger
             .forget(&self.lock, files)
@@ -292,6 +299,18 @@ impl Files for Directory {
 
     fn read_at(&self, file: &str, position: u64, length: u32) -> Result<Option<Cow<'_, [u8]>>, StorageFault> {
         Ok(self.read_content(file, position, length.into())?.map(Cow::Owned))
+    }
+
+    fn read_block(&self, file: &str, position: u64, length: u32) -> Result<Option<Arc<[u8]>>, StorageFault> {
+        let mut blocks = self.blocks.borrow_mut();
+        if let Some(body) = blocks.get(file, position, length) {
+            return Ok(Some(body));
+        }
+        let body = read_verified(self, file, position, length)?;
+        if let Some(body) = &body {
+            blocks.insert(file, position, length, body.clone());
+        }
+        Ok(body)
     }
 
     fn append(&mut self, file: &str, bytes: &[u8]) -> Result<(), StorageFault> {

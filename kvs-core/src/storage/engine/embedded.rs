@@ -8,8 +8,8 @@
 //! Each table holds more than twice as many records as the next newer one. So there are few tables, and all newer
 //! tables together hold fewer records than the oldest.
 //!
-//! Every read is verified by a checksum. A torn record ends the log; any other unreadable record is damaged: see
-//! [`frame`](kvs_process::disk::frame).
+//! Every read from a file is verified by a checksum. A torn record ends the log; any other unreadable record is
+//! damaged: see [`frame`](kvs_process::disk::frame).
 
 use alloc::string::String;
 use alloc::sync::Arc;

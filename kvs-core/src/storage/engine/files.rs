@@ -2,9 +2,11 @@
 
 use alloc::borrow::{Cow, ToOwned};
 use alloc::string::String;
+use alloc::sync::Arc;
 use alloc::vec::Vec;
 
 use kvs_process::disk::Disk;
+use kvs_process::disk::frame::take_body;
 
 use super::StorageFault;
 
@@ -39,6 +41,16 @@ pub trait Files {
     ///
     /// In a real directory, returns [`StorageFault::Io`] if the file exists, but can't be read.
     fn read_at(&self, file: &str, position: u64, length: u32) -> Result<Option<Cow<'_, [u8]>>, StorageFault>;
+
+    /// Reads the [frame](kvs_process::disk::frame) in this range of a file, and returns its body; None if it is missing
+    /// or damaged. A real directory keeps the blocks that were read last in memory.
+    ///
+    /// # Errors
+    ///
+    /// In a real directory, returns [`StorageFault::Io`] if the file exists, but can't be read.
+    fn read_block(&self, file: &str, position: u64, length: u32) -> Result<Option<Arc<[u8]>>, StorageFault> {
+        read_verified(self, file, position, length)
+    }
 
     /// Appends bytes to a file. Creates the file if necessary.
     ///
@@ -94,6 +106,17 @@ pub trait Files {
     fn verify(&self) -> Result<(), StorageFault> {
         Ok(())
     }
+}
+
+/// Like [`Files::read_block`], without a cache.
+pub(super) fn read_verified(
+    files: &(impl Files + ?Sized),
+    file: &str,
+    position: u64,
+    length: u32,
+) -> Result<Option<Arc<[u8]>>, StorageFault> {
+    let bytes = files.read_at(file, position, length)?.unwrap_or_default();
+    Ok(take_body(&mut &bytes[..]).map(Arc::from))
 }
 
 /// On a simulated disk, a sync does not block. The disk keeps the order that syncs require, and messages sent with

@@ -24,6 +24,8 @@
 
 mod any;
 #[cfg(feature = "std")]
+mod block_cache;
+#[cfg(feature = "std")]
 mod database;
 #[cfg(feature = "std")]
 mod directory;

@@ -14,12 +14,14 @@ use alloc::string::{String, ToString};
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::cmp::Ordering;
+use core::mem;
 use core::ops::{Bound, Range};
 
-use kvs_process::data::to_bytes;
-use kvs_process::disk::frame::{framed, take_body, take_frame};
+use kvs_process::data::append_bytes;
+use kvs_process::disk::frame::{frame, framed, take_frame};
 use kvs_process::model::{Key, Value};
 use serde::{Deserialize, Serialize};
+use serde_bytes::Bytes;
 use xxhash_rust::xxh64::xxh64;
 
 use super::filter::BloomFilter;
@@ -33,8 +35,9 @@ pub(super) type TableEntry = (Key, Option<Versioned>);
 /// The encoded form of a [`TableEntry`] in a block. It has bytes, because skipping a `str` would validate it.
 #[derive(Serialize, Deserialize)]
 struct RawEntry<'a> {
-    key: &'a [u8],
-    value: Option<(&'a [u8], Version)>,
+    #[serde(borrow)]
+    key: &'a Bytes,
+    value: Option<(&'a Bytes, Version)>,
 }
 
 impl RawEntry<'_> {
@@ -122,7 +125,7 @@ impl Table {
             let mut rest = body;
             while !rest.is_empty() {
                 let (entry, remainder) = postcard::take_from_bytes::<RawEntry<'_>>(rest).ok()?;
-                match entry.key.cmp(key.as_str().as_bytes()) {
+                match entry.key[..].cmp(key.as_str().as_bytes()) {
                     Ordering::Less => rest = remainder,
                     Ordering::Equal => {
                         let (_, value) = entry.to_entry()?;
@@ -169,10 +172,8 @@ impl Table {
         block: &Block,
         parse: impl FnOnce(&[u8]) -> Option<T>,
     ) -> Result<T, StorageFault> {
-        let bytes = files
-            .read_at(&self.file, block.position, block.length)?
-            .unwrap_or_default();
-        let parsed = take_body(&mut &bytes[..]).and_then(parse);
+        let body = files.read_block(&self.file, block.position, block.length)?;
+        let parsed = body.as_deref().and_then(parse);
         parsed.ok_or_else(|| damaged(&self.file, block.position, "the checksum of a block does not match"))
     }
 }
@@ -226,13 +227,13 @@ impl TableWriter {
         key: &Key,
         entry: Option<&Versioned>,
     ) -> Result<(), StorageFault> {
-        let value = entry.map(|versioned| (versioned.value.as_str().as_bytes(), versioned.version));
+        let value = entry.map(|versioned| (Bytes::new(versioned.value.as_str().as_bytes()), versioned.version));
         let raw = RawEntry {
-            key: key.as_str().as_bytes(),
+            key: Bytes::new(key.as_str().as_bytes()),
             value,
         };
         self.first.get_or_insert_with(|| key.clone());
-        self.block.extend(to_bytes(&raw));
+        self.block = append_bytes(mem::take(&mut self.block), &raw);
         self.index.records += 1;
         self.hashes.push(BloomFilter::hash(key));
         if self.block.len() >= self.block_bytes {
@@ -284,7 +285,7 @@ impl TableWriter {
         }
 
         self.index.filter = BloomFilter::new(&self.hashes);
-        let index = framed(&to_bytes(&self.index));
+        let index = frame(&self.index);
         let mut footer = self.position.to_le_bytes().to_vec();
         footer.extend_from_slice(&(index.len() as u64).to_le_bytes());
         let checksum = xxh64(&footer, 0);
