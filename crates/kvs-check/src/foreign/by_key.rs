@@ -12,6 +12,7 @@ use super::call::ModelCall;
 use super::datum_table::DatumId;
 use super::error::{Error, datum_excerpt};
 use super::event::Function;
+use super::found_texts::FoundTexts;
 use super::history::{ForeignHistory, OperationEnd};
 use super::keys::KeySource;
 use crate::linearizable::{Linearizability, NotLinearizable};
@@ -72,39 +73,40 @@ pub(super) struct TextTranslator<'a> {
     observed: BTreeMap<DatumId, ObservedText>,
     /// Whether the history has appends. If so, every written value must be a string.
     has_appends: bool,
-    /// The answers of all reads, in order. Only a history with unknown outcomes needs them.
-    answers: Vec<Cow<'a, str>>,
+    /// Only a history with unknown outcomes needs them.
+    found: FoundTexts<'a>,
 }
 
 impl<'a> TextTranslator<'a> {
     pub(super) fn new(history: &'a ForeignHistory, keys: KeySource) -> Result<Self, Error> {
         let mut answers = Vec::new();
+        let mut written = Vec::new();
+        let mut has_unknown_append = false;
         if history.has_unknown_outcomes() {
             for operation in history.operations() {
                 let call = ModelCall::new(operation, keys, &history.datums)?;
                 if operation.function == Function::Get {
                     answers.extend(call.answer_datum().map(to_text));
+                } else {
+                    written.push(to_text(call.argument.datum));
+                    has_unknown_append |= operation.function == Function::Append && operation.end == OperationEnd::Open;
                 }
             }
-            answers.sort_unstable();
         }
+        if !has_unknown_append {
+            written.clear();
+        }
+
+        let has_appends = history.has(Function::Append);
         Ok(Self {
             observed: BTreeMap::new(),
-            has_appends: history.has(Function::Append),
-            answers,
+            has_appends,
+            found: FoundTexts::new(answers, written, has_appends),
         })
     }
 
-    /// Whether a read may have got its answer from a put of this text.
-    fn may_have_been_read(&self, text: &str) -> bool {
-        let index = self.answers.partition_point(|answer| **answer < *text);
-        self.answers
-            .get(index)
-            .is_some_and(|answer| answer == text || (self.has_appends && answer.starts_with(text)))
-    }
-
-    /// Converts a call into a `TextOp`. Returns None for what explains no answer: a `get` without one, and a `put` with
-    /// an unknown outcome that nobody has read. The search would try such a put in every later place.
+    /// Converts a call into a `TextOp`. Returns None for what explains no answer: a `get` without one, and a write with
+    /// an unknown outcome that no client has read.
     pub(super) fn translate(&mut self, call: &ModelCall<'_>) -> Result<Option<TextOp>, Error> {
         if call.operation.function == Function::Get {
             let Some(answer) = call.answer else { return Ok(None) };
@@ -122,8 +124,12 @@ impl<'a> TextTranslator<'a> {
         }
 
         let text = to_text(argument);
-        let is_unknown_put = call.operation.function == Function::Put && call.operation.end == OperationEnd::Open;
-        if is_unknown_put && !self.may_have_been_read(&text) {
+        let is_unread = || match call.operation.function {
+            Function::Put => self.found.is_unread_put(&text),
+            Function::Append => self.found.is_unread_append(&text),
+            _ => false,
+        };
+        if call.operation.end == OperationEnd::Open && is_unread() {
             return Ok(None);
         }
 

@@ -117,6 +117,7 @@ mod time_order;
 mod datum_table;
 mod error;
 mod event;
+mod found_texts;
 mod history;
 mod model;
 mod timeline;

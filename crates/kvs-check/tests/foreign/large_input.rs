@@ -62,6 +62,37 @@ fn unknown_writes_that_nobody_reads_cost_no_steps() {
 }
 
 #[test]
+fn unknown_appends_that_no_client_reads_cost_no_steps() {
+    const ROUNDS: u32 = 2_000;
+    let mut text = String::new();
+    let mut add = |process: u32, function: &str, end: &str, value: &str| {
+        let operation = format!(r#":process {process} :f :{function} :key "k""#);
+        let argument = if function == "get" {
+            "nil".into()
+        } else {
+            format!("{value:?}")
+        };
+        text += &format!("{{:type :invoke {operation} :value {argument}}}\n");
+        text += &format!("{{:type :{end} {operation} :value {value:?}}}\n");
+    };
+    for round in 1..=ROUNDS {
+        add(0, "put", "ok", "start");
+        add(2 * round, "append", "info", &format!("(lost {round})"));
+        add(2 * round + 1, "append", "info", &format!("(kept {round})"));
+        add(0, "get", "ok", &format!("start(kept {round})"));
+    }
+    let linear_budget = Budget {
+        steps: 20 * u64::from(ROUNDS),
+        ..Budget::PATIENT
+    };
+
+    let history = read(text.as_bytes()).unwrap();
+    let (_, verdict) = history.judge(&CheckOptions::default(), linear_budget).unwrap();
+
+    assert_eq!(verdict, Verdict::Holds);
+}
+
+#[test]
 fn operation_of_three_megabytes_is_refused() {
     let text = format!(r#"{{:process 0 :value "{}"}}"#, "x".repeat(3 * 1024 * 1024));
 
