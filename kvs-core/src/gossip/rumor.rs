@@ -157,9 +157,15 @@ impl Rumors {
         self.0.map().len()
     }
 
-    /// Iterates over the keys of all rumors.
-    pub fn keys(&self) -> impl Iterator<Item = &Key> {
-        self.0.map().keys().chain(self.0.tombstones()).map(|(key, _)| key)
+    /// Iterates over the keys of all hot rumors here and in `later`, and of the removed ones that `later` lacks.
+    pub(crate) fn keys_that_may_differ<'a>(&'a self, later: &'a Self) -> impl Iterator<Item = &'a Key> {
+        let mut kept = later.0.tombstones().iter().peekable();
+        let replaced = self.0.tombstones().iter().filter(move |removed| {
+            while kept.next_if(|other| other < removed).is_some() {}
+            kept.next_if_eq(removed).is_none()
+        });
+        let hot = self.0.map().keys().chain(later.0.map().keys());
+        hot.chain(replaced).map(|(key, _)| key)
     }
 
     /// Returns the rumor about a key.

@@ -203,7 +203,7 @@ fn find_broken_isolation(run: &CheckedRun<'_>) -> Option<Anomaly> {
 
 /// Finds an acknowledged write that is gone. In a store that may evict values, that is not an anomaly.
 fn find_lost_write(run: &CheckedRun<'_>) -> Option<Anomaly> {
-    match replicas::durability(run, Time::ZERO) {
+    match replicas::durability(run, Time::ZERO, usize::MAX) {
         Verdict::Broken(proof) if !run.config.values.evicts() => {
             Anomaly::in_data(run, AnomalyKind::LostWrite, Guarantee::Durability, proof.operations)
         }

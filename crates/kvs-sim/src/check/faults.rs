@@ -181,9 +181,10 @@ impl CheckedRun<'_> {
             let Input::Call { client, call } = input else {
                 return false;
             };
-            let default = self.default_server_in_shard(map, *client, call.op.keys().first());
-            call.to
-                .is_some_and(|server| server != default && Some(server) != self.config.proxy())
+            call.to.is_some_and(|server| {
+                let default = self.default_server_in_shard(map, *client, call.op.keys().first());
+                server != default && Some(server) != self.config.proxy()
+            })
         })
     }
 

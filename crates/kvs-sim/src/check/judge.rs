@@ -16,7 +16,7 @@ use kvs_check::store::Semantics;
 use kvs_check::transactions::IsolationLevel;
 use kvs_check::{Budget, Undecided, Verdict};
 use kvs_process::data::SortedSet;
-use kvs_process::model::{KVSOperation, OperationKind, Request};
+use kvs_process::model::{KVSOperation, Key, OperationKind, Request};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::store::{Claim, ClusterConfig, Fault, Guarantee, Names};
 use kvs_process::time::Time;
@@ -67,6 +67,8 @@ pub struct Judge {
     /// consistency.
     sessions: SessionChecks,
     initial_map: Arc<ShardMap>,
+    /// The keys that clients have written, or have tried to write.
+    written_keys: SortedSet<Key>,
     /// The first wrong read of a set or a counter.
     wrong_read: Option<WrongRead>,
     /// The guarantees in `undecided` whose checks ran out of budget.
@@ -91,6 +93,7 @@ impl Judge {
             }),
             sessions: SessionChecks::new(config, initial_map.clone()),
             initial_map,
+            written_keys: SortedSet::new(),
             wrong_read: None,
             out_of_budget: Vec::new(),
             undecided: Vec::new(),
@@ -159,7 +162,7 @@ impl Judge {
             if verdict.is_broken() {
                 ended_by.clear();
             } else {
-                verdict = replicas::durability(run, Time::ZERO);
+                verdict = replicas::durability(run, Time::ZERO, self.written_keys.len());
             }
         }
         Some(Judgment {
@@ -271,7 +274,7 @@ impl Judge {
             Guarantee::ReadCommitted => judge_isolation_level(run, IsolationLevel::ReadCommitted, budget),
             Guarantee::Convergence if !run.config.has_comparable_replicas() => reads::convergence(run),
             Guarantee::Convergence => replicas::convergence(run, self.excused_until(run)),
-            Guarantee::Durability => replicas::durability(run, self.excused_until(run)),
+            Guarantee::Durability => replicas::durability(run, self.excused_until(run), self.written_keys.len()),
         }
     }
 
@@ -331,6 +334,9 @@ impl Judge {
                     let operation = &run.history.operations()[index];
                     self.last_call = Some((index, operation.request.clone()));
                     self.sessions.on_call(index, operation);
+                    if let Some(key) = operation.op().written() {
+                        self.written_keys.insert(key.clone());
+                    }
                 }
                 HistoryEvent::Returned(index) => {
                     self.sessions.on_return(index, &run.history.operations()[index]);

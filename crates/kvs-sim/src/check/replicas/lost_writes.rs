@@ -7,6 +7,7 @@
 //! Some stores are allowed to lose writes in a fault such as a crash. `excused_until` is the time of the last such
 //! fault, and only the writes that are called from then on have to survive.
 
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
@@ -28,9 +29,10 @@ struct WriteOperation<'a> {
 }
 
 /// Finds a lost write among those that were called at or after `excused_until`. The returned proof lists the lost write
-/// last.
-pub(super) fn find_lost_write(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
-    find_lost_put(run, excused_until).or_else(|| find_lost_delete(run, excused_until))
+/// last. The run must write at most `keys_max` different keys.
+pub(super) fn find_lost_write(run: &CheckedRun<'_>, excused_until: Time, keys_max: usize) -> Option<Proof> {
+    let newest = newest_writes(run, keys_max);
+    find_lost_put(run, &newest, excused_until).or_else(|| find_lost_delete(run, &newest, excused_until))
 }
 
 /// Whether the write with this index was acknowledged and is gone, although no other write can have replaced it.
@@ -42,7 +44,8 @@ pub fn is_write_lost(run: &CheckedRun<'_>, index: usize) -> bool {
 
     let puts = operation.op().puts();
     if puts.is_empty() {
-        return find_lost_delete(run, Time::ZERO).is_some_and(|proof| proof.operations.contains(&index));
+        let newest = newest_writes(run, usize::MAX);
+        return find_lost_delete(run, &newest, Time::ZERO).is_some_and(|proof| proof.operations.contains(&index));
     }
     puts.into_iter().any(|(key, value)| {
         !may_be_overwritten(run, WriteOperation { index, operation, key }, Time::ZERO) && !has_copy(run, key, value)
@@ -102,8 +105,8 @@ pub(super) fn is_erased(run: &CheckedRun<'_>, index: usize, endangered: &[Write]
     is_acknowledged(run, index) && !is_replaced && !has_copy(run, key, value)
 }
 
-fn find_lost_put(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
-    for write in newest_writes(run) {
+fn find_lost_put(run: &CheckedRun<'_>, newest: &[WriteOperation<'_>], excused_until: Time) -> Option<Proof> {
+    for &write in newest {
         let WriteOperation { index, operation, key } = write;
         let (KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _)) = operation.op() else {
             continue;
@@ -125,14 +128,14 @@ fn find_lost_put(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
 
 /// Finds an acknowledged delete that was lost, so that the deleted value can still be read. Only considers values that
 /// the deleting client had read or written.
-fn find_lost_delete(run: &CheckedRun<'_>, excused_until: Time) -> Option<Proof> {
+fn find_lost_delete(run: &CheckedRun<'_>, newest: &[WriteOperation<'_>], excused_until: Time) -> Option<Proof> {
     let tombstone_lifetime = run.config.replication().tombstone_lifetime();
     if tombstone_lifetime.is_some() && may_have_erased_tombstones(run) {
         return None;
     }
 
     let operations = run.operations();
-    for write in newest_writes(run) {
+    for &write in newest {
         let WriteOperation { index, operation, key } = write;
         let must_be_remembered = matches!(operation.op(), KVSOperation::Delete(_))
             && operation.called >= excused_until
@@ -178,12 +181,17 @@ fn only_put_of(operations: &[Operation], key: &Key, value: &Value) -> Option<usi
 }
 
 /// Returns the newest write of each key, ignoring refused writes. The result is in the order in which they were called.
-fn newest_writes<'a>(run: &CheckedRun<'a>) -> Vec<WriteOperation<'a>> {
-    let mut newest: Vec<WriteOperation<'a>> = Vec::new();
+/// The search ends once it has found `keys_max` keys.
+fn newest_writes<'a>(run: &CheckedRun<'a>, keys_max: usize) -> Vec<WriteOperation<'a>> {
+    let mut newest = Vec::new();
+    let mut keys = BTreeSet::new();
     for (index, operation) in run.operations().iter().enumerate().rev() {
+        if newest.len() == keys_max {
+            break;
+        }
         if let Some(key) = operation.op().written()
-            && !newest.iter().any(|write| write.key == key)
             && !is_refused_by_now(run, index)
+            && keys.insert(key)
         {
             newest.push(WriteOperation { index, operation, key });
         }

@@ -51,7 +51,7 @@ pub fn convergence(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<Proof> 
     }
 
     let Some(ReplicaDifference { one, other, key }) = find_difference(world) else {
-        return find_lost_write(run, excused_until).map_or(Verdict::Holds, Verdict::Broken);
+        return find_lost_write(run, excused_until, usize::MAX).map_or(Verdict::Holds, Verdict::Broken);
     };
     if world
         .cuts()
@@ -77,8 +77,9 @@ pub fn convergence(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<Proof> 
 }
 
 /// Checks that no acknowledged write is lost: each one must still be on a server or in a message. Skips writes that
-/// were called before `excused_until` or that another write may have replaced.
-pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<Proof> {
+/// were called before `excused_until` or that another write may have replaced. If the run is known to write at
+/// most `keys_max` keys, the check needn't read its whole history.
+pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time, keys_max: usize) -> Verdict<Proof> {
     if hides_values(run.world) {
         return Verdict::Undecided(HIDDEN_VALUES);
     }
@@ -87,7 +88,7 @@ pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time) -> Verdict<P
     if run.config.acts_as_one_copy() && may_lag(run) {
         return Verdict::Undecided(Undecided::NotYet("some servers may have to catch up"));
     }
-    find_lost_write(run, excused_until).map_or(Verdict::Holds, Verdict::Broken)
+    find_lost_write(run, excused_until, keys_max).map_or(Verdict::Holds, Verdict::Broken)
 }
 
 /// Returns the recent confirmed puts that are lost and whose key `is_relevant`, the latest first. `endangered` has the
@@ -124,7 +125,7 @@ pub fn have_caught_up(run: &CheckedRun<'_>) -> bool {
     config.server_ids().all(is_settled)
         && find_difference(world).is_none()
         && count_distinct_states(world) <= 1
-        && find_lost_write(run, Time::ZERO).is_none()
+        && find_lost_write(run, Time::ZERO, usize::MAX).is_none()
 }
 
 /// Whether the cluster has no copy of a value, although the servers have had enough time to execute its write.

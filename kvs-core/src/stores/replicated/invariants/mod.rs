@@ -226,15 +226,20 @@ impl GossipInvariants {
         store: &LatticeKVSCore,
         now: Time,
     ) -> InvariantResult {
+        // Both stores are in key order, so one pass pairs their entries.
+        let mut old_entries = old_store.into_iter().flat_map(LatticeKVSCore::iter).peekable();
+        let mut removed = Vec::new();
         for (key, stored) in store.iter() {
-            let old = old_store.and_then(|store| store.get(key));
+            while let Some(entry) = old_entries.next_if(|(old_key, _)| *old_key < key) {
+                removed.push(entry);
+            }
+            let old = old_entries.next_if(|(old_key, _)| *old_key == key).map(|(_, old)| old);
             if !old.is_some_and(|old| old.is_same(stored)) {
                 self.check_key(node, key, old, stored)?;
             }
         }
 
-        let Some(old_store) = old_store else { return Ok(()) };
-        for (key, stored) in old_store.iter().filter(|(key, _)| store.get(key).is_none()) {
+        for (key, stored) in removed.into_iter().chain(old_entries) {
             // A key may only disappear if it has moved to another shard, or if its death certificate has expired.
             if !has_moved_away(server, key) {
                 let Some(certificate) = certificate_of(stored) else {
@@ -336,7 +341,7 @@ fn check_rumors(before: Option<&ReplicaState>, server: &Server) -> InvariantResu
     if old == new {
         return Ok(());
     }
-    for key in old.keys() {
+    for key in old.keys_that_may_differ(new) {
         check(new.get(key) >= old.get(key), "removed rumors stay removed", || {
             format!("the rumor of {key} is gone, or is older than before")
         })?;
