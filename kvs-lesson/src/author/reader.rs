@@ -31,8 +31,8 @@ pub struct SimulatedReader {
 impl SimulatedReader {
     /// Starts playing a scene.
     pub fn new(scene: Rc<Scene>) -> Result<Self, CommandError> {
-        let (recording, end) = scene.first_run();
-        let mut player = Player::at(recording.clone(), end);
+        let (recording, _) = scene.first_run();
+        let mut player = Player::new(recording.clone());
         // Scenes show anomalies on purpose, so the player must not pause when it finds one.
         player.set_pauses_at_violations(false);
 

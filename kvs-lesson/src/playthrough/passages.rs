@@ -4,7 +4,7 @@
 //! reader's answer, and a task plays only if the reader asks for the solution. When a passage ends, the scene enters
 //! the next one, waits for "Next", or hands the run over to the reader.
 
-use kvs_player::{Changes, Command, CommandError, Player};
+use kvs_player::{Changes, Command, CommandError, Following, Player};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 
@@ -19,10 +19,10 @@ impl Playthrough {
         }
         self.has_begun = true;
 
-        player.set_following(self.following());
         // A task may well be to make a request time out.
         player.set_pauses_when_stuck(self.scene.header.shows_path);
         if self.puzzle.is_some() {
+            player.set_following(self.following());
             let (recording, end) = self.scene.first_run();
             return pause_at(recording, end, player);
         }
@@ -134,11 +134,12 @@ impl Playthrough {
             ..Self::new(self.scene.clone())
         };
 
-        player.set_following(self.following());
+        // What has happened before the reader looks gets no rounds, so don't simulate ahead for them.
+        player.set_following(Following::Nothing);
         let recording = self.current_part().passages[passage - 1].recording.clone();
         let changes = player.apply(Command::Load(Box::new(recording), Time::ZERO))?;
-        // What has happened before the reader looks gets no rounds.
         player.ignore_recorded_inputs();
+        player.set_following(self.following());
         Ok(changes.and(self.enter_passage(passage, player)?))
     }
 

@@ -5,6 +5,7 @@
 //! which step was the cause.
 
 use alloc::borrow::Cow;
+use alloc::collections::VecDeque;
 use alloc::sync::Arc;
 use alloc::vec::Vec;
 use core::ops::Range;
@@ -429,8 +430,9 @@ struct PendingCauses {
     timers: Vec<Vec<PendingTimer>>,
 }
 
-#[derive(Clone)]
 struct PendingTimer {
+    /// The event that will fire the timer.
+    id: Sequence,
     timer: Timer,
     due: Time,
     ancestry: Ancestry,
@@ -480,17 +482,27 @@ impl PendingCauses {
 
     /// Updates the list of a node's timers. Every new or rescheduled timer gets this `ancestry`.
     fn note_timers(&mut self, node: NodeId, ancestry: Ancestry, is_sync: bool, world: &World) {
-        let known = core::mem::take(&mut self.timers[node.index()]);
-        for (timer, due) in world.timers(node) {
-            let unchanged = known.iter().find(|set| set.timer == timer && set.due == due);
-            let pending = unchanged.cloned().unwrap_or(PendingTimer {
-                timer,
-                due,
-                ancestry,
-                is_sync,
+        let mut known = VecDeque::from(core::mem::take(&mut self.timers[node.index()]));
+        let mut current = Vec::with_capacity(known.len());
+        for (id, timer, due) in world.timers_as_set(node) {
+            // Under load, a node has thousands of timers. Nearly all keep their order, so the search ends at once.
+            let is_unchanged = |set: &PendingTimer| set.due == due && (set.id == id || set.timer == *timer);
+            let unchanged = known
+                .iter()
+                .position(is_unchanged)
+                .and_then(|index| known.remove(index));
+            current.push(match unchanged {
+                Some(set) => PendingTimer { id, ..set },
+                None => PendingTimer {
+                    id,
+                    timer: timer.clone(),
+                    due,
+                    ancestry,
+                    is_sync,
+                },
             });
-            self.timers[node.index()].push(pending);
         }
+        self.timers[node.index()] = current;
     }
 }
 

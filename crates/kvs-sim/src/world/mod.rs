@@ -369,13 +369,17 @@ impl World {
 
     /// Returns the timers that are set on a node, with the times at which they fire, the next one first.
     pub fn timers(&self, node: NodeId) -> Vec<(Timer, Time)> {
-        let mut timers: Vec<_> = self.nodes[node.index()]
-            .timers
-            .iter()
-            .filter_map(|ActiveTimer { timer, ticket }| Some((timer.clone(), self.queue.due(*ticket)?)))
-            .collect();
+        let set = self.timers_as_set(node).map(|(_, timer, due)| (timer.clone(), due));
+        let mut timers: Vec<_> = set.collect();
         timers.sort_by_key(|(_, due)| *due);
         timers
+    }
+
+    /// Like [`timers`](Self::timers), but in an order that a step seldom changes. Each timer comes with the ID of the
+    /// event that will fire it.
+    pub fn timers_as_set(&self, node: NodeId) -> impl Iterator<Item = (Sequence, &Timer, Time)> {
+        let timers = self.nodes[node.index()].timers.iter();
+        timers.filter_map(|ActiveTimer { timer, ticket }| Some((ticket.sequence, timer, self.queue.due(*ticket)?)))
     }
 
     /// Whether a sync of a node's disk is in progress.

@@ -27,7 +27,7 @@ impl ActiveTimer {
     /// Whether the queued event with the number `id`, which fires `timer`, is the one that this timer is waiting for.
     /// It isn't if the timer has been reset since the event was queued.
     pub(super) fn is_fired_by(&self, id: Sequence, timer: &Timer) -> bool {
-        self.timer == *timer && self.ticket.sequence == id
+        self.ticket.sequence == id && self.timer == *timer
     }
 }
 

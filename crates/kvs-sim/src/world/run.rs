@@ -71,7 +71,7 @@ impl World {
             // A busy node handles a timer only after the messages that are already waiting.
             PendingEvent::Timer { .. } if !slot.work_queue.is_empty() => self.enqueue_work(node, id, event),
             PendingEvent::Timer { timer, .. } => {
-                slot.timers.retain(|active| active.timer != timer);
+                slot.timers.retain(|active| active.ticket.sequence != id);
                 self.handle_timer(node, timer, observer);
             }
             PendingEvent::Synced { incarnation, write, .. } => {
