@@ -58,7 +58,7 @@ pub mod world;
 pub use difference::{Divergence, first_difference};
 pub use history::{History, HistoryEvent, Operation, OperationEnd, RecentHistory};
 pub use input::{CLOCK_SPEEDS, Fate, Input, Links, Pattern, Refusal, SLOWDOWN_MAX};
-pub use manual::{AutoDelivery, ManualNetwork, waiting};
+pub use manual::{AutoDelivery, ManualNetwork, StepCheck, waiting};
 pub use recording::{Recording, Replay};
 pub use runner::Runner;
 pub use sim::{Sim, TICK, Timeout, WAIT_MAX, WaitingMessage};

@@ -10,7 +10,7 @@ use alloc::vec::Vec;
 use kvs_process::random::Probability;
 use kvs_process::store::invariant::Sequence;
 use kvs_process::store::{ClusterConfig, LoadOptions};
-use kvs_process::time::Span;
+use kvs_process::time::{Span, Time};
 use serde::{Deserialize, Serialize};
 
 use crate::world::{Envelope, MessageStatus, Observer, World};
@@ -40,6 +40,23 @@ pub struct AutoDelivery {
     pub timer: Option<Arc<str>>,
 }
 
+/// An observer that also looks at the run after each event and input. `()` does nothing.
+pub trait StepCheck: Observer {
+    /// Called after the start, and after each step.
+    fn after_step(&mut self, runner: &Runner);
+}
+
+impl StepCheck for () {
+    fn after_step(&mut self, _runner: &Runner) {}
+}
+
+/// A run in the middle of a move, and those who watch it.
+struct MovingRun<'a> {
+    runner: &'a mut Runner,
+    observer: &'a mut dyn Observer,
+    check: &'a mut dyn StepCheck,
+}
+
 impl ManualNetwork {
     /// Whether some messages from or to clients may have to be delivered by hand.
     pub fn holds_clients(&self, config: &ClusterConfig) -> bool {
@@ -53,6 +70,17 @@ impl ManualNetwork {
     /// Starts a run in which all messages are held. Links don't lose or duplicate messages at random, and disk syncs
     /// and message processing take no time.
     pub fn start(&self, config: &ClusterConfig, seed: u64, observer: &mut dyn Observer) -> Runner {
+        self.start_checked(config, seed, observer, &mut ())
+    }
+
+    /// Like [`start`](Self::start), with a check after each step.
+    pub fn start_checked(
+        &self,
+        config: &ClusterConfig,
+        seed: u64,
+        observer: &mut dyn Observer,
+        check: &mut dyn StepCheck,
+    ) -> Runner {
         let mut config = ClusterConfig {
             load: LoadOptions::default(),
             ..config.clone()
@@ -63,8 +91,9 @@ impl ManualNetwork {
             config.disks.sync_latency = Span::ZERO;
         }
 
-        let mut runner = Runner::new(Recording::new(config, seed), observer);
-        let held = self.act(&mut runner, &[Input::Hold(Pattern::default())], observer);
+        let mut runner = Runner::new(Recording::new(config, seed), &mut (&mut *observer, &mut *check));
+        check.after_step(&runner);
+        let held = self.act_checked(&mut runner, &[Input::Hold(Pattern::default())], observer, check);
         debug_assert!(held.is_ok(), "any run can hold its messages");
         runner
     }
@@ -72,44 +101,61 @@ impl ManualNetwork {
     /// Applies the inputs of one move, delivers the automatic messages, and advances to the next instant. If the first
     /// input is refused, nothing changes.
     pub fn act(&self, runner: &mut Runner, inputs: &[Input], observer: &mut dyn Observer) -> Result<(), Refusal> {
+        self.act_checked(runner, inputs, observer, &mut ())
+    }
+
+    /// Like [`act`](Self::act), with a check after each step.
+    pub fn act_checked(
+        &self,
+        runner: &mut Runner,
+        inputs: &[Input],
+        observer: &mut dyn Observer,
+        check: &mut dyn StepCheck,
+    ) -> Result<(), Refusal> {
+        let mut run = MovingRun {
+            runner,
+            observer,
+            check,
+        };
         for input in inputs {
             match *input {
                 Input::Message {
                     id,
                     fate: Fate::Deliver,
-                } => deliver(runner, id, observer)?,
-                _ => runner.act(input.clone(), observer)?,
+                } => run.deliver(id)?,
+                _ => run.act(input.clone())?,
             }
         }
-        self.deliver_automatic(runner, observer)
+        self.deliver_automatic(&mut run)
     }
 
     /// Executes due events and delivers automatic messages until none are left, and then advances the time by a tick.
-    fn deliver_automatic(&self, runner: &mut Runner, observer: &mut dyn Observer) -> Result<(), Refusal> {
-        let now = runner.now();
+    fn deliver_automatic(&self, run: &mut MovingRun<'_>) -> Result<(), Refusal> {
+        let now = run.runner.now();
         let mut firings = 0;
         for _ in 0..STEPS_MAX {
-            if runner.has_step_by(now) {
-                runner.step(observer);
+            if run.runner.has_step_by(now) {
+                run.step();
                 continue;
             }
 
-            let next = waiting(runner.world()).find(|(_, envelope)| self.is_automatic(envelope, runner.config()));
+            let config = run.runner.config();
+            let next = waiting(run.runner.world()).find(|(_, envelope)| self.is_automatic(envelope, config));
             let Some((id, envelope)) = next else {
-                runner.advance_to(now + TICK, observer);
+                run.advance_to(now + TICK);
                 break;
             };
             let timer = self
                 .auto_delivery(envelope)
                 .and_then(|automatic| automatic.timer.clone());
             let node = envelope.to;
-            deliver(runner, id, observer)?;
+            run.deliver(id)?;
             if let Some(timer) = timer
                 && firings < FIRINGS_MAX
             {
                 firings += 1;
                 // If the server has ignored the message, the timer may not be set, which is not an error.
-                let _refused = runner.act(Input::Fire { node, timer }, observer);
+                let _refused = run.act(Input::Fire { node, timer });
             }
         }
         Ok(())
@@ -140,18 +186,36 @@ pub fn waiting(world: &World) -> impl DoubleEndedIterator<Item = (Sequence, &Env
         .map(|(id, _, envelope)| (id, envelope))
 }
 
-/// Delivers a message. On a FIFO link, first drops the messages ahead of it, because it can't overtake them.
-fn deliver(runner: &mut Runner, id: Sequence, observer: &mut dyn Observer) -> Result<(), Refusal> {
-    for id in messages_ahead_of(id, runner.world()) {
-        runner.act(Input::Message { id, fate: Fate::Drop }, observer)?;
+impl MovingRun<'_> {
+    fn act(&mut self, input: Input) -> Result<(), Refusal> {
+        self.runner.act(input, &mut (&mut *self.observer, &mut *self.check))?;
+        self.check.after_step(self.runner);
+        Ok(())
     }
-    runner.act(
-        Input::Message {
+
+    fn step(&mut self) {
+        self.runner.step(&mut (&mut *self.observer, &mut *self.check));
+        self.check.after_step(self.runner);
+    }
+
+    fn advance_to(&mut self, time: Time) {
+        while self.runner.has_step_by(time) {
+            self.step();
+        }
+        self.runner
+            .advance_to(time, &mut (&mut *self.observer, &mut *self.check));
+    }
+
+    /// Delivers a message. On a FIFO link, first drops the messages ahead of it, because it can't overtake them.
+    fn deliver(&mut self, id: Sequence) -> Result<(), Refusal> {
+        for id in messages_ahead_of(id, self.runner.world()) {
+            self.act(Input::Message { id, fate: Fate::Drop })?;
+        }
+        self.act(Input::Message {
             id,
             fate: Fate::Deliver,
-        },
-        observer,
-    )
+        })
+    }
 }
 
 /// Returns the messages that are ahead of the message `id` on its FIFO link.

@@ -31,10 +31,12 @@ pub use self::fix_search::search_after_fix;
 pub use self::random::{CLIENTS_MIN, RandomRun, RandomRuns, RequestMix, Style, WorkLimit};
 pub(crate) use self::random::{CheckScope, FailedCheck};
 pub use self::rename::with_readable_data;
-pub use self::run_check::{CheckTarget, RunCheck, first_violation, first_violation_of, replay_checked};
+pub use self::run_check::{
+    CheckTarget, RunCheck, first_violation, first_violation_of, replay_checked, replay_observed,
+};
 pub(crate) use self::shrink::without_needless_inputs;
 pub use self::shrink::{shrink, shrink_anomaly};
 pub use self::stall::{NoProgressCheck, has_long_timeouts, stall_after};
 pub use self::tally::Tally;
-pub use self::verify::{missing_expectation, missing_violation, verify};
+pub use self::verify::{missing_expectation, missing_violation, verify, violation_error};
 pub use crate::shrink::ShrinkProgress;

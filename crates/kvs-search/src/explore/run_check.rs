@@ -119,7 +119,7 @@ impl RunCheck {
     }
 
     /// Copies the checks for a copy of the run. User-defined checks can't be cloned, so they start over.
-    pub(super) fn fork(&self, config: &ClusterConfig) -> Self {
+    pub(crate) fn fork(&self, config: &ClusterConfig) -> Self {
         Self {
             invariants: self.invariants.clone(),
             judge: self.judge.clone(),
@@ -333,10 +333,20 @@ pub fn first_violation_of(goal: Guarantee, recording: &Recording, until: Time) -
 /// `check` must not have been used before. Afterward, it knows which guarantees it
 /// [could not decide](RunCheck::out_of_budget).
 pub fn replay_checked(check: &mut RunCheck, recording: &Recording, until: Time) -> Option<Counterexample> {
+    replay_observed(check, recording, until, &mut ())
+}
+
+/// Like [`replay_checked`], and passes the events to `observer`, too.
+pub fn replay_observed(
+    check: &mut RunCheck,
+    recording: &Recording,
+    until: Time,
+    observer: &mut (impl Observer + ?Sized),
+) -> Option<Counterexample> {
     /// After this many steps, the rest of the run is only checked at its end.
     const STEPS_MAX: u32 = 1_000_000;
 
-    let mut runner = Runner::new(recording.clone(), check);
+    let mut runner = Runner::new(recording.clone(), &mut (&mut *check, &mut *observer));
     for _ in 0..STEPS_MAX {
         if let Err(violation) = check.after_step(&runner) {
             return Some(Counterexample::new(violation, &runner));
@@ -344,10 +354,10 @@ pub fn replay_checked(check: &mut RunCheck, recording: &Recording, until: Time) 
         if !runner.has_step_by(until) {
             break;
         }
-        runner.step(check);
+        runner.step(&mut (&mut *check, &mut *observer));
     }
 
-    runner.advance_to(until, check);
+    runner.advance_to(until, &mut (&mut *check, observer));
     let violation = check.judge(&runner).err()?;
     Some(Counterexample::new(violation, &runner))
 }

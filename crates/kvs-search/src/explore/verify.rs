@@ -20,9 +20,14 @@ use super::{CheckTarget, Counterexample, RunCheck, replay_checked};
 pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     let mut outcome = play(schedule, observer);
     if outcome.failure.is_none() {
-        outcome.failure = invariant_error(schedule, &outcome).or_else(|| guarantee_error(schedule, &outcome));
+        outcome.failure = violation_error(schedule, &outcome);
     }
     outcome
+}
+
+/// Makes the checks that [`verify`] adds to [`play`].
+pub fn violation_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
+    invariant_error(schedule, outcome).or_else(|| guarantee_error(schedule, outcome))
 }
 
 /// Returns the last line without which [`verify`] would report a violation in this run, if it needs one.

@@ -8,6 +8,7 @@
 //! which we call an *attack*. `recast` adapts an attack to the requests of a scene, and `vary` mutates it at random.
 
 mod attack;
+mod checked_play;
 mod convert;
 mod names;
 mod random;
@@ -32,7 +33,7 @@ use kvs_process::time::Time;
 use kvs_sim::check::{CheckedRun, Judge, Property};
 use kvs_sim::schedule::Observations;
 use kvs_sim::world::{Envelope, Observer};
-use kvs_sim::{Fate, Input, ManualNetwork, Runner, waiting};
+use kvs_sim::{Fate, Input, ManualNetwork, Runner, StepCheck, waiting};
 use serde::{Deserialize, Serialize};
 
 pub use self::attack::Attack;
@@ -116,8 +117,17 @@ pub struct Play {
 impl Play {
     /// Starts a run in which no move has been made yet.
     pub fn new(config: &ClusterConfig, seed: u64, network: ManualNetwork) -> Self {
+        Self::checked_from_start(config, seed, network, &mut ())
+    }
+
+    fn checked_from_start(
+        config: &ClusterConfig,
+        seed: u64,
+        network: ManualNetwork,
+        check: &mut dyn StepCheck,
+    ) -> Self {
         let mut observed = Observations::default();
-        let runner = network.start(config, seed, &mut observed);
+        let runner = network.start_checked(config, seed, &mut observed, check);
         let sent = SentMessages::at_boot(runner.world());
         Self {
             runner,
@@ -246,6 +256,16 @@ impl Play {
     }
 
     fn make_with_fit(&mut self, wanted: &Move, fit: Fit, observer: &mut dyn Observer) -> bool {
+        self.make_checked(wanted, fit, observer, &mut ())
+    }
+
+    fn make_checked(
+        &mut self,
+        wanted: &Move,
+        fit: Fit,
+        observer: &mut dyn Observer,
+        check: &mut dyn StepCheck,
+    ) -> bool {
         let Some((action, inputs)) = self.resolve(&wanted.action, fit) else {
             return false;
         };
@@ -253,7 +273,7 @@ impl Play {
         let start = self.runner.replay().progress();
         let acted = self
             .network
-            .act(&mut self.runner, &inputs, &mut (observer, &mut self.observed));
+            .act_checked(&mut self.runner, &inputs, &mut (observer, &mut self.observed), check);
         if acted.is_err() {
             return false;
         }

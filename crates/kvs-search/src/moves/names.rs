@@ -4,6 +4,8 @@
 //! [`MessageName`] describes the message instead.
 
 use alloc::string::String;
+use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use kvs_process::data::SortedMap;
 use kvs_process::message::RoundId;
@@ -17,6 +19,8 @@ use xxhash_rust::xxh64::xxh64;
 
 /// The [origin](MessageName::origin) of the messages that servers send at boot, before the first move.
 pub(super) const BOOT_ORIGIN: u32 = 0;
+/// Most messages take fewer bytes, so that their buffer never has to grow.
+const USUAL_MESSAGE_BYTES: usize = 128;
 
 /// Identifies a message in a way that still works in a slightly different run, where message IDs have shifted.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,7 +53,7 @@ impl MessageInfo {
             from, to, ref message, ..
         } = *envelope;
         // Encoding plain data into memory does not fail.
-        let encoded = postcard::to_allocvec(message).unwrap_or_default();
+        let encoded = postcard::to_extend(message, Vec::with_capacity(USUAL_MESSAGE_BYTES)).unwrap_or_default();
         let content = (xxh64(&encoded, 0) >> 32) as u32;
         let name = MessageName {
             from,
@@ -69,7 +73,7 @@ impl MessageInfo {
 
 /// The messages of a run, by their IDs.
 #[derive(Clone, Default)]
-pub(super) struct SentMessages(SortedMap<Sequence, MessageInfo>);
+pub(super) struct SentMessages(SortedMap<Sequence, Arc<MessageInfo>>);
 
 impl SentMessages {
     /// Records the messages that the nodes of a new world have sent while booting.
@@ -83,19 +87,19 @@ impl SentMessages {
     /// has duplicated a message, the copy gets the original's name instead.
     pub(super) fn record(&mut self, world: &World, origin: u32, inputs: &[Input]) {
         let original = match inputs {
-            [Input::Message { id, fate }] if *fate == Fate::Duplicate => self.get(*id).cloned(),
+            [Input::Message { id, fate }] if *fate == Fate::Duplicate => self.0.get(id).cloned(),
             _ => None,
         };
         for (id, _, envelope) in world.in_flight() {
             self.0.entry(id).or_insert_with(|| match &original {
                 Some(original) => original.clone(),
-                None => MessageInfo::new(envelope, origin, world),
+                None => Arc::new(MessageInfo::new(envelope, origin, world)),
             });
         }
     }
 
     pub(super) fn get(&self, id: Sequence) -> Option<&MessageInfo> {
-        self.0.get(&id)
+        self.0.get(&id).map(Arc::as_ref)
     }
 
     pub(super) fn names(&self) -> impl Iterator<Item = &MessageName> {

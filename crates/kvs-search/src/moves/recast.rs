@@ -69,13 +69,12 @@ pub fn with_scene_requests(attack: (Play, Counterexample), requests: &[SceneRequ
 
 /// Returns a few variants of the attack that use only the scene's requests and still fail, shortest first.
 fn failing_variants(attack: &Play, requests: &[SceneRequest], reducer: &mut Reducer) -> Vec<Play> {
-    let start = attack.restarted();
     let mut substitutions = Vec::new();
     substitute_requests(&attack.cloned_moves(), requests, &mut Vec::new(), &mut substitutions);
 
     let mut variants: Vec<Play> = substitutions
         .iter()
-        .filter_map(|moves| reducer.attempt(&start, moves))
+        .filter_map(|moves| reducer.attempt(attack, moves))
         .take(VARIANTS_MAX)
         .collect();
     variants.sort_by_key(|play| play.moves.len());

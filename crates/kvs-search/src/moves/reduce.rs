@@ -12,6 +12,7 @@ use kvs_process::store::{ClusterConfig, Fault, Guarantee};
 use kvs_sim::check::{Property, Violation};
 use kvs_sim::{Fate, Input, ManualNetwork, Pattern};
 
+use super::checked_play::CheckedPlay;
 use super::convert::ConvertedRun;
 use super::{Fit, Move, MoveInput, Play};
 use crate::explore::{Counterexample, ENDLESS, RunCheck, replay_checked};
@@ -36,7 +37,7 @@ pub fn needed_moves(play: &Play, setup: usize, violation: &Violation) -> Option<
         setup,
         ..Reducer::new(violation)
     };
-    let failing = reducer.attempt(&play.restarted(), &play.cloned_moves())?;
+    let failing = reducer.attempt(play, &play.cloned_moves())?;
     let minimal = reducer.minimize(failing);
     reducer.reproduce(minimal)
 }
@@ -266,11 +267,25 @@ impl Reducer {
         found.violation.is_same_failure(&self.target).then_some((play, found))
     }
 
-    /// Applies `moves` to `start`, skipping impossible ones. If the target violation occurs, returns the run up to it.
-    pub(super) fn attempt(&mut self, start: &Play, moves: &[Move]) -> Option<Play> {
-        self.replayed_moves += start.moves.len() + moves.len();
-        let (play, found) = self.reproduce(start.clone().after_with_fit(moves, Fit::Loose))?;
-        Some(play.until(found.at))
+    /// Makes `moves` from the beginning of the run `like`, skipping impossible ones. If the target violation occurs,
+    /// returns the run up to it.
+    pub(super) fn attempt(&mut self, like: &Play, moves: &[Move]) -> Option<Play> {
+        self.continue_with(CheckedPlay::restart(like, self.target.property), moves)
+    }
+
+    /// Like [`attempt`](Self::attempt), after the moves that `start` already has.
+    fn continue_with(&mut self, mut start: CheckedPlay, moves: &[Move]) -> Option<Play> {
+        self.replayed_moves += start.play.moves.len() + moves.len();
+        start.make(moves, Fit::Loose);
+        let (play, violation) = start.into_failure()?;
+        violation.is_same_failure(&self.target).then_some(play)
+    }
+
+    /// Returns the run of `play` after the moves that are never removed.
+    fn after_setup(&self, play: &Play, moves: &[Move]) -> CheckedPlay {
+        let mut start = CheckedPlay::restart(play, self.target.property);
+        start.make(&moves[..self.setup.min(moves.len())], Fit::Strict);
+        start
     }
 
     /// Removes ever smaller chunks of moves, then single moves, then pairs, until nothing more can be removed.
@@ -300,18 +315,18 @@ impl Reducer {
 
     /// Goes through a run once, and removes each chunk of this length that the failure doesn't need.
     fn remove_chunks(&mut self, mut best: Play, chunk_len: usize) -> Play {
-        // The run up to the chunk. All candidates continue from it, so its moves are made only once.
-        let mut prefix = best.restarted().after(best.moves().take(self.setup));
         let mut moves = best.cloned_moves();
+        // The run up to the chunk. All candidates continue from it, so its moves are made and checked only once.
+        let mut prefix = self.after_setup(&best, &moves);
         let mut offset = self.setup;
         while offset + chunk_len <= moves.len() && !self.is_exhausted() {
-            if let Some(shorter) = self.attempt(&prefix, &moves[offset + chunk_len..]) {
+            if let Some(shorter) = self.continue_with(prefix.fork(), &moves[offset + chunk_len..]) {
                 best = shorter;
                 moves = best.cloned_moves();
             } else {
                 // Advance by half a chunk, so that the chunks overlap.
                 let next = offset + chunk_len.div_ceil(2);
-                prefix = prefix.after(&moves[offset..next]);
+                prefix.make(&moves[offset..next], Fit::Strict);
                 offset = next;
             }
         }
@@ -324,18 +339,18 @@ impl Reducer {
         let count = moves.len();
         let window = if count <= ALL_PAIRS_MAX { count } else { PAIR_WINDOW };
 
-        let mut before_first = best.restarted().after(best.moves().take(self.setup));
+        let mut before_first = self.after_setup(best, &moves);
         for first in self.setup..count {
-            let mut before_second = before_first.clone();
+            let mut before_second = before_first.fork();
             for second in first + 1..count.min(first + window) {
                 // A move that is impossible without the first is skipped anyway, so removing it changes nothing.
-                let is_possible = before_second.resolve(&moves[second].action, Fit::Loose).is_some();
-                if is_possible && let Some(shorter) = self.attempt(&before_second, &moves[second + 1..]) {
+                let is_possible = before_second.play.resolve(&moves[second].action, Fit::Loose).is_some();
+                if is_possible && let Some(shorter) = self.continue_with(before_second.fork(), &moves[second + 1..]) {
                     return Some(shorter);
                 }
-                before_second.make_with_fit(&moves[second], Fit::Loose, &mut ());
+                before_second.make(&moves[second..=second], Fit::Loose);
             }
-            before_first.make(&moves[first], &mut ());
+            before_first.make(&moves[first..=first], Fit::Strict);
         }
         None
     }
