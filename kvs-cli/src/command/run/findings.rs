@@ -9,15 +9,16 @@ use kvs_explain::anomaly::Experiment;
 use kvs_lesson::library::Library;
 use kvs_process::time::Time;
 use kvs_search::Report;
-use kvs_search::explore::{CheckTarget, Counterexample, RunCheck, replay_checked, shrink_anomaly};
+use kvs_search::explore::{CheckTarget, Counterexample, RunCheck, replay_observed, shrink_anomaly};
 use kvs_sim::Runner;
 use kvs_sim::check::{Anomaly, LiveCheck};
 use kvs_sim::schedule::{Schedule, ScheduleOutcome};
 use serde::Serialize;
 
 use super::describe_store;
+use super::progress::RunProgress;
 use crate::Result;
-use crate::command::output::{BAD, UNSURE, paint, progress, say};
+use crate::command::output::{BAD, UNSURE, paint, say};
 
 /// The maximum number of operations in a run that counts as short. In a short run, the whole history is checked after
 /// each operation. Longer runs are checked key by key.
@@ -93,6 +94,10 @@ impl RunFinding {
         }
     }
 
+    pub(super) fn is_violation(&self) -> bool {
+        matches!(self.kind, FindingKind::Violation)
+    }
+
     pub(super) fn is_undecided(&self) -> bool {
         matches!(self.kind, FindingKind::Undecided)
     }
@@ -120,9 +125,9 @@ impl RunFinding {
 
 /// Explains the first violation and the first anomaly of a run. If both are the same problem, it is reported once.
 pub(super) fn collect(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFinding> {
-    let _spinner = progress(0, "{spinner} checking the guarantees, {elapsed}");
+    let mut progress = RunProgress::replaying("checking the guarantees", outcome.end);
     let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config).with_invariants(true);
-    let violation = replay_checked(&mut check, &outcome.recording, outcome.end);
+    let violation = replay_observed(&mut check, &outcome.recording, outcome.end, &mut progress);
     let violation_subject = violation
         .as_ref()
         .and_then(Counterexample::anomaly)
@@ -136,7 +141,9 @@ pub(super) fn collect(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFi
             library,
         ));
     }
-    if let Some(anomaly) = first_anomaly(outcome)
+
+    progress.start_over("looking for anomalies");
+    if let Some(anomaly) = first_anomaly(outcome, &mut progress)
         && Some(anomaly.subject) != violation_subject
     {
         let report = Report::from_anomaly(&outcome.recording, &anomaly);
@@ -161,7 +168,7 @@ pub(super) fn collect(outcome: &ScheduleOutcome, library: &Library) -> Vec<RunFi
 
 /// Finds the first anomaly with the same checks as the playground: a thorough one for short runs, and an incremental
 /// one for long runs.
-fn first_anomaly(outcome: &ScheduleOutcome) -> Option<Anomaly> {
+fn first_anomaly(outcome: &ScheduleOutcome, progress: &mut RunProgress) -> Option<Anomaly> {
     let ScheduleOutcome {
         recording,
         history,
@@ -175,7 +182,7 @@ fn first_anomaly(outcome: &ScheduleOutcome) -> Option<Anomaly> {
     let mut check = LiveCheck::new(&recording.config);
     let mut runner = Runner::new(recording.clone(), &mut check);
     while runner.has_step_by(*end) {
-        let has_stepped = runner.step(&mut check);
+        let has_stepped = runner.step(&mut (&mut check, &mut *progress));
         if !has_stepped {
             break;
         }

@@ -4,6 +4,7 @@
 //! expectations hold.
 
 mod findings;
+mod progress;
 
 use std::path::Path;
 
@@ -14,7 +15,7 @@ use kvs_lesson::library::Library;
 use kvs_process::data::quotes::quoted;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Time;
-use kvs_search::explore::verify;
+use kvs_search::explore::{missing_violation, violation_error};
 use kvs_sim::check::play;
 use kvs_sim::export;
 use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
@@ -23,6 +24,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use self::findings::RunFinding;
+use self::progress::RunProgress;
 use super::output::{BAD, BOLD, DIM, GOOD, OutputFormat, Status, paint, print_error, progress, say, warn};
 use super::schedules;
 use crate::{Result, error, print};
@@ -116,8 +118,8 @@ impl Arguments {
         // Make a panic in the store fail the run instead of ending the program.
         kvs_process::store::guard::protect(&mut schedule.config);
 
-        let (outcome, steps) = self.simulate(schedule);
-        let findings = findings::collect(&outcome, library);
+        let (outcome, findings) = simulate(schedule, library);
+        let steps = if self.quiet { Vec::new() } else { self.steps(&outcome) };
         let expectations = schedule
             .lines
             .iter()
@@ -175,16 +177,9 @@ impl Arguments {
         Ok(status)
     }
 
-    /// Runs a schedule. Returns its outcome and the steps to print, of which there are none with `--quiet`.
-    fn simulate(&self, schedule: &Schedule) -> (ScheduleOutcome, Vec<PrintedStep>) {
-        let _spinner = progress(0, "{spinner} simulating, {elapsed}");
-        let outcome = verify(schedule, &mut ());
-        let steps = if self.quiet { Vec::new() } else { self.steps(&outcome) };
-        (outcome, steps)
-    }
-
     /// Returns the events and captions of a run, in order.
     fn steps(&self, outcome: &ScheduleOutcome) -> Vec<PrintedStep> {
+        let _spinner = progress(0, "{spinner} describing the steps, {elapsed}");
         let mut steps = Vec::new();
         for (at, narration) in &outcome.narration {
             steps.push(PrintedStep {
@@ -223,6 +218,22 @@ impl PrintedStep {
         let time = Time::from_us(self.at_us).to_string();
         say!("{}  {}", paint(DIM, format_args!("{time:>12}")), self.text)
     }
+}
+
+/// Runs a schedule, and checks its invariants and guarantees.
+fn simulate(schedule: &Schedule, library: &Library) -> (ScheduleOutcome, Vec<RunFinding>) {
+    let mut outcome = play(schedule, &mut RunProgress::simulating());
+    let findings = findings::collect(&outcome, library);
+    if outcome.failure.is_none() {
+        let _spinner = progress(0, "{spinner} comparing with the expectations, {elapsed}");
+        // Each check replays the run, so don't look again for a violation that isn't there.
+        outcome.failure = if findings.iter().any(RunFinding::is_violation) {
+            violation_error(schedule, &outcome)
+        } else {
+            missing_violation(schedule, &outcome)
+        };
+    }
+    (outcome, findings)
 }
 
 /// Loads a schedule. Fails if it, or one of its verdicts, would pass without testing anything.
