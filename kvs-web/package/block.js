@@ -1,8 +1,7 @@
 // Checks and draws one fenced block of a page in MDX. It does what `kvs mdbook` does, without a native program.
-import { readFileSync, readdirSync } from "node:fs";
-import { basename, dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import { Run, checkScene } from "./playground.js";
+import { readFileSync } from "node:fs";
+import { basename, dirname } from "node:path";
+import { firstMistake, posterOf } from "./checks.js";
 import { loadProgram, readNamedFiles } from "./program.js";
 
 const STYLES = readFileSync(new URL("poster.css", import.meta.url), "utf8");
@@ -35,29 +34,14 @@ export async function compile({ schedule, kind, page, line, quick }) {
     fail(`there is no file ${error.path}; paths in a scene are relative to your page's folder`);
   }
 
-  const testsSuggestions = kind === "" && !quick;
-  const [mistake] = checkScene(schedule, files, testsSuggestions ? attacksOfBook() : undefined);
+  const mistake = firstMistake(schedule, files, kind === "" && !quick);
   if (mistake?.file) fail(`${mistake.file}:${mistake.line}:${mistake.column}: ${mistake.message}`);
   if (mistake) fail(mistake.message, mistake.line);
 
-  const run = new Run({ schedule, files });
   try {
     // Each block brings its styles, because a site may render it alone, for example in a tab.
-    return { poster: `<style>${STYLES}</style>${run.poster(kind)}`, files: JSON.stringify(files) };
+    return { poster: `<style>${STYLES}</style>${posterOf(schedule, files, kind)}`, files: JSON.stringify(files) };
   } catch (error) {
     fail(error.message);
-  } finally {
-    run.free();
   }
-}
-
-let attacks;
-/** Returns the book's scenes that turn an option off. They serve as attacks on the code that fills a hole. */
-export function attacksOfBook() {
-  const folder = fileURLToPath(new URL("scenes", import.meta.url));
-  attacks ??= readdirSync(folder, { recursive: true })
-    .filter((name) => name.endsWith(".kvs"))
-    .map((name) => readFileSync(join(folder, name), "utf8"))
-    .filter((text) => /^zoo .*=off/m.test(text));
-  return attacks;
 }

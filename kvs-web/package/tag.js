@@ -1,7 +1,7 @@
 // @ts-check
 // Plays one handwritten <kvs-zoo> tag of a page in Markdown or MDX, as block.js does for a fenced block.
 import { basename } from "node:path";
-import { attacksOfBook } from "./block.js";
+import { firstMistake } from "./checks.js";
 import * as program from "./playground.js";
 import { loadProgram } from "./program.js";
 import { FileElsewhere, startOfTag } from "./tag-start.js";
@@ -51,7 +51,7 @@ function play({ attributes, mistake, staticFolder, quick }) {
 
   const isOtherScene = OTHER_SCENE_ATTRIBUTES.some((name) => name in attributes);
   if (start.schedule === undefined || isOtherScene) return paths;
-  const [first] = program.checkScene(start.schedule, start.files ?? {}, quick ? undefined : attacksOfBook());
+  const first = firstMistake(start.schedule, start.files ?? {}, !quick);
   if (first) throw new Error(`${first.file ?? attributes.src ?? "schedule"}:${first.line}: ${first.message}`);
   return paths;
 }

@@ -14,6 +14,7 @@ mod load;
 mod mdbook;
 mod outcome;
 mod output;
+mod passed_scenes;
 mod request;
 mod run;
 mod scenes;

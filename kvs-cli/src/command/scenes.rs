@@ -12,6 +12,7 @@ use kvs_lesson::library::Library;
 use serde_json::json;
 
 use super::output::{GOOD, OutputFormat, Status, paint, print_error, progress, say, warn};
+use super::passed_scenes::PassedScenes;
 use super::source::{LocatedMistake, ScheduleSource};
 use crate::{Result, error};
 
@@ -35,7 +36,7 @@ pub(super) struct Arguments {
     checks: SceneChecks,
 }
 
-#[derive(clap::Args)]
+#[derive(clap::Args, Hash)]
 pub(super) struct SceneChecks {
     /// Only type-check the suggestions, and don't search for their failures
     #[arg(long)]
@@ -57,7 +58,9 @@ impl Arguments {
             scenes.extend(found);
         }
 
-        let SceneFindings { mistakes, unchecked } = self.checks.findings(&scenes, &library.with_plain_names());
+        let library = library.with_plain_names();
+        let SceneFindings { mistakes, unchecked } =
+            self.checks.findings(&scenes, &library, &mut PassedScenes::default());
         match format {
             OutputFormat::Json => {
                 let object = json!({ "scenes": scenes.len(), "mistakes": mistakes, "unchecked": unchecked });
@@ -134,25 +137,30 @@ struct SceneFindings {
 }
 
 impl SceneChecks {
-    /// Checks all scenes, and returns the mistakes found in them. Prints a warning for each part that wasn't checked.
-    pub(super) fn mistakes(&self, scenes: &[ScheduleSource], library: &Library) -> Vec<LocatedMistake> {
-        let findings = self.findings(scenes, library);
+    /// Checks all scenes but those that have `passed` as they are, and returns the mistakes found in them. Prints a
+    /// warning for each part that wasn't checked.
+    pub(super) fn mistakes(
+        &self,
+        scenes: &[ScheduleSource],
+        library: &Library,
+        passed: &mut PassedScenes,
+    ) -> Vec<LocatedMistake> {
+        let findings = self.findings(scenes, library, passed);
         findings.unchecked.iter().for_each(warn);
         findings.mistakes
     }
 
-    fn findings(&self, scenes: &[ScheduleSource], library: &Library) -> SceneFindings {
+    fn findings(&self, scenes: &[ScheduleSource], library: &Library, passed: &mut PassedScenes) -> SceneFindings {
         let attacks = attacks_of_book();
         let bar = progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes");
         let mut findings = SceneFindings::default();
         let mut holes = HoleNames::default();
         for scene in bar.wrap_iter(scenes.iter()) {
-            let mistakes = match play(scene, library) {
-                Ok(review) => {
+            let mistakes = match self.check(scene, library, &attacks, passed) {
+                Ok((review, mut mistakes)) => {
                     findings
                         .unchecked
                         .extend(self.unchecked_part(&review).map(|part| scene.locate(part)));
-                    let mut mistakes = self.try_suggestions(&review, &attacks);
                     mistakes.extend(holes.add(&review));
                     mistakes
                 }
@@ -167,6 +175,33 @@ impl SceneChecks {
             }
         }
         findings
+    }
+
+    /// Opens a scene, plays it to its end, and tries its suggestions. Returns the mistakes of those, or else fails with
+    /// the mistake that keeps it from being played.
+    fn check(
+        &self,
+        scene: &ScheduleSource,
+        library: &Library,
+        attacks: &[String],
+        passed: &mut PassedScenes,
+    ) -> Result<(Review, Vec<Mistake>), Mistake> {
+        let linked = scene.link(library)?;
+        let review = Review::new(&linked, library)?;
+        // One file can name another, so any of them may matter.
+        let files = library.files_from(0);
+        let file_texts: Vec<_> = files.iter().map(|file| (&file.path, &file.text)).collect();
+        let fingerprint = passed.fingerprint(&(self, &linked, file_texts));
+
+        let mut mistakes = Vec::new();
+        if !passed.has_passed(fingerprint) {
+            review.play()?;
+            mistakes = self.try_suggestions(&review, attacks);
+        }
+        if mistakes.is_empty() {
+            passed.add(fingerprint);
+        }
+        Ok((review, mistakes))
     }
 
     fn unchecked_part(&self, review: &Review) -> Option<Mistake> {
@@ -188,11 +223,4 @@ impl SceneChecks {
             scenes: attacks,
         })
     }
-}
-
-/// Opens a scene, and plays it to its end.
-fn play(scene: &ScheduleSource, library: &Library) -> Result<Review, Mistake> {
-    let review = Review::new(&scene.link(library)?, library)?;
-    review.play()?;
-    Ok(review)
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Book, SCENE};
+use super::{Book, CORRECT_RULE, SCENE, STORE};
 use crate::program::{CommandExt, ERROR, SUCCESS, assert_contains};
 
 fn kvs_block(text: &str) -> String {
@@ -127,4 +127,43 @@ fn path_of_two_different_files_is_an_error() {
     let output = book.kvs("mdbook").input(&input).exits_with(ERROR).text();
 
     assert_contains(&output, "a.kvs could be src/a.kvs or src/deep/a.kvs");
+}
+
+/// Builds a book whose chapter has the scene `src/a.kvs`, in a folder that keeps its cache from build to build.
+#[track_caller]
+fn build(book: &Book, scene: &str, flags: &str, exit_code: i32) {
+    let context = json!({ "root": ".", "config": { "preprocessor": { "kvs": { "after": ["links"], "script": "" } } } });
+    let items = json!([{ "Chapter": { "content": kvs_block(scene), "source_path": "c.md", "sub_items": [] } }]);
+    let input = json!([context, { "items": items }]).to_string();
+    book.kvs(&format!("mdbook {flags}")).input(&input).exits_with(exit_code);
+}
+
+#[test]
+fn rebuild_checks_a_scene_that_has_changed_or_failed() {
+    let book = Book::new();
+    build(&book, SCENE, "--quick", SUCCESS);
+    build(&book, SCENE, "--quick", SUCCESS);
+    let unsolvable = SCENE.replace("button Bob: get", "# get");
+
+    build(&book, &unsolvable, "--quick", ERROR);
+    build(&book, &unsolvable, "--quick", ERROR);
+}
+
+#[test]
+fn quick_pass_does_not_count_for_a_full_build() {
+    let book = Book::new();
+    let mislabeled = SCENE.replacen("suggestion wrong", "suggestion right", 1);
+    build(&book, &mislabeled, "--quick", SUCCESS);
+
+    build(&book, &mislabeled, "--runs 10", ERROR);
+}
+
+#[test]
+fn rebuild_checks_a_scene_whose_store_has_changed() {
+    let book = Book::new();
+    build(&book, SCENE, "--runs 10", SUCCESS);
+
+    let book = book.with("src/chain.rs", &STORE.replace(CORRECT_RULE, "version != self.version"));
+
+    build(&book, SCENE, "--runs 10", ERROR);
 }

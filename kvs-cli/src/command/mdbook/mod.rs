@@ -20,7 +20,8 @@ use serde_json::Value;
 use self::chapter::Preprocessor;
 use self::settings::{SETUP, Settings};
 use super::input;
-use super::output::{Status, print_error, say};
+use super::output::{Status, print_error, say, warn};
+use super::passed_scenes::PassedScenes;
 use super::scenes::SceneChecks;
 use crate::{Result, error, log};
 
@@ -65,10 +66,13 @@ impl Arguments {
         let mut preprocessor = Preprocessor::new(library, &settings);
         preprocessor.visit(&mut book[field])?;
         let mut findings = preprocessor.into_findings();
-        findings
-            .mistakes
-            .extend(self.checks.mistakes(&findings.scenes, library));
+        let mut passed = settings.root.as_deref().map(PassedScenes::of_book).unwrap_or_default();
+        let mistakes = self.checks.mistakes(&findings.scenes, library, &mut passed);
+        findings.mistakes.extend(mistakes);
         findings.mistakes.dedup();
+        if let Err(why) = passed.save() {
+            warn(format_args!("the next build will check all scenes again: {why}"));
+        }
 
         if !findings.mistakes.is_empty() {
             findings.mistakes.iter().for_each(print_error);

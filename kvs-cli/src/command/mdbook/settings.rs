@@ -29,6 +29,8 @@ struct Table {
 }
 
 pub(super) struct Settings {
+    /// The folder that has `book.toml`.
+    pub(super) root: Option<PathBuf>,
     /// The folder that has the chapters.
     pub(super) folder: PathBuf,
     /// Whether mdBook expands `{{#include}}` before it calls this preprocessor.
@@ -45,6 +47,7 @@ impl Settings {
         // Under another name than `kvs`, we can't tell which table is ours.
         let runs_after_links = |table: &Table| table.after.iter().any(|name| name == "links");
         Ok(Self {
+            root: context["root"].as_str().map(PathBuf::from),
             folder: root.join(config["book"]["src"].as_str().unwrap_or("src")),
             are_includes_expanded: table.as_ref().is_none_or(runs_after_links),
             script: table.and_then(|table| table.script),
