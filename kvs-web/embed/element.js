@@ -11,6 +11,7 @@ import { createElement, keepOwnKeys } from "../dom.js";
 import { contentError, styleError } from "../package/tag-errors.js";
 import { ATTRIBUTES, STYLE_ATTRIBUTES, defineReflectedProperty, isScene, reflect } from "./attributes.js";
 import { crashNotice, onCrash } from "./crash.js";
+import { EarlyTaps } from "./early-taps.js";
 import { SCRIPT_FOLDER, fetchNamedFiles, resolveAttributes } from "./files.js";
 import { closestStill, fetchStills, sceneClasses, scenePlaceholder, storeName } from "./placeholder.js";
 import { markCrashed, playground } from "./program.js";
@@ -77,6 +78,7 @@ export class KvsZoo extends HTMLElement {
   #placeholder = createElement("div", { className: "stage isolated", inert: true, hidden: true });
   /** Shows the poster that the page's build has put between the tags: see kvs-lesson/src/poster. */
   #posterSlot = createElement("slot", { name: "poster" });
+  #earlyTaps = new EarlyTaps(this.#posterSlot);
   #errorMessage = createElement("p", { className: "trouble isolated" });
 
   /**
@@ -356,6 +358,7 @@ export class KvsZoo extends HTMLElement {
     holdHeight(this, this.#stylesLoaded);
     this.#run.mount(this.#root, PLAYGROUND_URL);
     this.#isMounted = true;
+    this.#earlyTaps.repeatIn(this.#root);
     this.toggleAttribute("data-alone", !PLAYGROUND_URL);
     this.#placeholder.remove();
     this.toggleAttribute("data-live", true);

@@ -12,7 +12,7 @@ use kvs_player::Player;
 use kvs_process::store::Figure;
 use kvs_sim::schedule::SceneButton;
 
-use super::html::{WIDE, div, image, responsive, text};
+use super::html::{WIDE, div, image, image_for_taps, responsive, text};
 use crate::author::SimulatedReader;
 use crate::emphasis::without_markup;
 use crate::playthrough::Pane;
@@ -90,10 +90,10 @@ fn first_picture(scene: &Rc<Scene>) -> String {
     let playthrough = reader.playthrough();
     responsive(&|width| {
         if let Some(game) = playthrough.game() {
-            return image(figure::order::draw(game, width.into()).root);
+            return image_for_taps(figure::order::draw(game, width.into()).root);
         }
         if let Some(diagram) = playthrough.puzzle_diagram() {
-            return image(diagram.board().draw(width.into(), HEIGHT.into()).root);
+            return image_for_taps(diagram.board().draw(width.into(), HEIGHT.into()).root);
         }
         let player = &reader.player;
         let options = playthrough.stage_options(player);
@@ -103,7 +103,7 @@ fn first_picture(scene: &Rc<Scene>) -> String {
             (_, Some(figure)) if scene.header.hides_stage() => draw_figure(figure, player, options, width),
             _ => {
                 let height = stage_height(scene.picture_size(), width);
-                image(Stage::new(player, &options, width.into(), height.into()).draw(&Interaction::default()))
+                image_for_taps(Stage::new(player, &options, width.into(), height.into()).draw(&Interaction::default()))
             }
         }
     })

@@ -35,6 +35,34 @@ pub(super) fn text(markdown: &str) -> String {
 /// Prints a picture as an image, without the parts that take clicks and keys.
 pub(super) fn image(mut svg: Element) -> String {
     remove_controls(&mut svg.children);
+    print_image(svg)
+}
+
+/// Like [`image`], but each control stays, with its label in `data-tap`. By that label, `kvs-web/embed/early-taps.js`
+/// passes a tap on to the live scene.
+pub(super) fn image_for_taps(mut svg: Element) -> String {
+    name_controls(&mut svg.children);
+    print_image(svg)
+}
+
+fn name_controls(elements: &mut [Element]) {
+    for element in elements {
+        let is_control = attribute(element, "role") == Some("button");
+        let label = attribute(element, "aria-label").map(String::from);
+        element.attributes.retain(|(name, _)| is_visual(name));
+        if is_control && let Some(label) = label {
+            element.attributes.push(("data-tap".into(), label));
+        }
+        name_controls(&mut element.children);
+    }
+}
+
+fn attribute<'a>(element: &'a Element, wanted: &str) -> Option<&'a str> {
+    let (_, value) = element.attributes.iter().find(|(name, _)| name == wanted)?;
+    Some(value)
+}
+
+fn print_image(mut svg: Element) -> String {
     svg.attributes.retain(|(name, _)| name != "role");
 
     let mut html = String::new();
@@ -51,8 +79,7 @@ fn remove_controls(elements: &mut Vec<Element>) {
 }
 
 fn is_click_target(element: &Element) -> bool {
-    let mut attributes = element.attributes.iter();
-    attributes.any(|(name, value)| name == "class" && matches!(value.as_str(), "reach" | "f-reach" | "f-target"))
+    matches!(attribute(element, "class"), Some("reach" | "f-reach" | "f-target"))
 }
 
 fn is_visual(attribute: &str) -> bool {

@@ -30,6 +30,29 @@ fn poster_shows_the_task_but_not_its_solution() {
 }
 
 #[test]
+fn tap_on_a_poster_reaches_the_scene_once_that_has_loaded() {
+    let page = browse(NARROW);
+    let held_program = "const instantiate = WebAssembly.instantiateStreaming;
+        const released = new Promise((release) => (window.releaseProgram = release));
+        WebAssembly.instantiateStreaming = (...given) => released.then(() => instantiate(...given))";
+    page.prepare_pages(held_program);
+    open_book(&page, "quorums.html");
+    let scene = go_to_scene(&page, "two_quorums");
+
+    // An impatient reader taps twice.
+    for _ in 0..2 {
+        page.click("#scene .kvs-narrow [data-tap^='Bob:']");
+    }
+    page.wait_for("#scene .kvs-tapped");
+    assert!(!scene.has_run(), "the scene has loaded");
+    page.script("releaseProgram()");
+
+    let requests = "document.querySelector('#scene').run?.history().filter(({ client }) => client === 'Bob').length";
+    page.wait_until("Bob has sent a request", &format!("return {requests} > 0"));
+    assert_eq!(page.script(&format!("return {requests}")), 1);
+}
+
+#[test]
 fn loaded_scene_is_as_high_as_its_poster() {
     let page = browse(LAPTOP);
     for PageSize { width, height } in SCREENS {
