@@ -3,7 +3,7 @@
 //! A worker starts in three steps: the main thread posts the compiled program, the worker instantiates it and reports
 //! that it is ready, and the main thread sends the first job.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 
 use gloo_events::EventListener;
@@ -11,6 +11,7 @@ use js_sys::Array;
 use kvs_lesson::work::{Job, JobReport};
 use wasm_bindgen::prelude::*;
 use web_sys::{Blob, BlobPropertyBag, ErrorEvent, Event, MessageEvent, Url, WorkerOptions, WorkerType};
+use yew::Callback;
 
 use super::{WorkerError, decode, encode};
 use crate::model::work::{WorkerJob, WorkerReport};
@@ -24,6 +25,7 @@ thread_local! {
 /// A web worker. It is terminated when this is dropped.
 pub struct Worker {
     sender: Rc<JobSender>,
+    on_report: Rc<RefCell<Callback<WorkerReport>>>,
     _listeners: [EventListener; 2],
 }
 
@@ -35,7 +37,15 @@ impl Worker {
             worker,
             files_sent: Cell::new(0),
         });
-        let on_report = Rc::new(on_report);
+        let callback = Rc::new(RefCell::new(Callback::from(on_report)));
+        let on_report = {
+            let callback = callback.clone();
+            move |report| {
+                // The callback may replace itself.
+                let current = callback.borrow().clone();
+                current.emit(report);
+            }
+        };
 
         let on_message = EventListener::new(&sender.worker, "message", {
             let sender = sender.clone();
@@ -72,22 +82,34 @@ impl Worker {
         });
         Ok(Self {
             sender,
+            on_report: callback,
             _listeners: [on_message, on_error],
         })
     }
 
     /// Like [`start`](Self::start), for the jobs and reports that `kvs_lesson` defines.
     pub fn start_lesson(job: Job, on_report: impl Fn(JobReport) + 'static) -> Result<Self, WorkerError> {
-        Self::start(WorkerJob::Lesson(job), move |report| match report {
-            WorkerReport::Lesson(report) => on_report(report),
-            WorkerReport::Refused(reason) => on_report(JobReport::Refused(reason)),
-            other => debug_assert!(false, "{other:?} is not a report of a lesson"),
-        })
+        Self::start(WorkerJob::Lesson(job), for_lesson(on_report))
+    }
+
+    /// Gives a job to a worker that has finished all others. From now on, its reports go to `on_report`.
+    pub(super) fn take_over(self, job: Job, on_report: impl Fn(JobReport) + 'static) -> Result<Self, WorkerError> {
+        self.on_report.replace(for_lesson(on_report).into());
+        self.sender.send(&WorkerJob::Lesson(job))?;
+        Ok(self)
     }
 
     /// Sends another job, which runs after the previous one. Returns false if it can't be sent.
     pub fn send(&self, job: &WorkerJob) -> bool {
         self.sender.send(job).is_ok()
+    }
+}
+
+fn for_lesson(on_report: impl Fn(JobReport)) -> impl Fn(WorkerReport) {
+    move |report| match report {
+        WorkerReport::Lesson(report) => on_report(report),
+        WorkerReport::Refused(reason) => on_report(JobReport::Refused(reason)),
+        other => debug_assert!(false, "{other:?} is not a report of a lesson"),
     }
 }
 

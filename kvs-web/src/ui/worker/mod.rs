@@ -6,6 +6,7 @@
 mod handle;
 mod pool;
 mod serve;
+pub mod spare;
 pub mod time_limit;
 
 pub use handle::Worker;

@@ -72,6 +72,7 @@ impl Component for WorkbenchLoader {
                 let was_solved = panel.solved_by() == Some(Success::Reader);
                 panel.update(msg, ctx.props());
                 panel.reveal_failure();
+                panel.prepare_test();
                 if was_solved && panel.is_refuted() {
                     ctx.props().on_refuted.emit(());
                 }

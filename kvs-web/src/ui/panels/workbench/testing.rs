@@ -13,7 +13,7 @@ use kvs_lesson::workbench::{TaskReply, TestVerdict, TextOrigin, WorkerTask};
 use super::lifecycle::{TestActivity, TestId};
 use super::{Msg, WorkbenchPanel, WorkbenchTab};
 use crate::ui::fetch;
-use crate::ui::worker::{Worker, WorkerPool, time_limit};
+use crate::ui::worker::{WorkerPool, spare, time_limit};
 
 /// A preliminary verdict stays hidden for this long after a test starts. This avoids flicker when the final verdict
 /// follows quickly.
@@ -37,6 +37,14 @@ impl WorkbenchPanel {
     /// Whether the starting code has been neither changed nor tested.
     pub(super) fn is_untouched(&self) -> bool {
         !self.test.has_ever_started() && self.bench.origin() == TextOrigin::Start
+    }
+
+    /// Gets a worker ready for the next test, once the reader has turned to the code of a server.
+    pub(super) fn prepare_test(&self) {
+        let is_writing = self.tab == WorkbenchTab::Code || self.test.has_ever_started();
+        if is_writing && !self.test.is_running() && !self.bench.is_lattice() {
+            spare::prepare(|| self.tools.check_task(&self.bench));
+        }
     }
 
     /// Starts a test that the reader has asked for, and brings its result into view.
@@ -107,7 +115,7 @@ impl WorkbenchPanel {
 
         let link = self.link.clone();
         let on_report = move |report| link.send_message(Msg::TestReport(report));
-        match Worker::start_lesson(Job::Workbench(task), on_report) {
+        match spare::start(Job::Workbench(task), on_report) {
             Ok(worker) => self.test.enter(TestActivity::Testing(worker)),
             Err(error) => self.abort_test(&error.to_string()),
         }

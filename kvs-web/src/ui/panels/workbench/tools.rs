@@ -165,10 +165,14 @@ impl CodeTools {
             self.last_draw_task = None;
         }
         if !bench.is_lattice() || bench.is_standalone_file() {
-            self.tasks.push(WorkerTask::Check {
-                store: self.store.clone(),
-                text: bench.draft().text(),
-            });
+            self.tasks.push(self.check_task(bench));
+        }
+    }
+
+    pub fn check_task(&self, bench: &Bench) -> WorkerTask {
+        WorkerTask::Check {
+            store: self.store.clone(),
+            text: bench.draft().text(),
         }
     }
 
