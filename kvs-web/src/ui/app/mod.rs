@@ -472,7 +472,8 @@ impl App {
                 }
             }
             Some(Intent::Impossible(reason)) => self.notice = Some(reason.into()),
-            None if is_same_side && matches!(gesture, Gesture::Press(..) | Gesture::Move(..) | Gesture::Focus(_)) => {
+            None if is_same_side && self.stages[side].shows_nothing_of(gesture) => return false,
+            None if is_same_side && matches!(gesture, Gesture::Move(..) | Gesture::Focus(_)) => {
                 self.paint_stage();
                 return false;
             }

@@ -206,6 +206,17 @@ impl StageCanvas {
         None
     }
 
+    /// Whether a gesture that has just been [handled](Self::handle) leaves the picture as it is. A tap consists of
+    /// several such gestures before its click, and drawing for each would delay its answer.
+    pub(super) fn shows_nothing_of(&self, gesture: Gesture) -> bool {
+        match gesture {
+            Gesture::Press(..) => true,
+            Gesture::Release => matches!(self.pointer, Pointer::Released(Some(_))),
+            Gesture::Focus(part) => !matches!(part, StagePart::Node(_) | StagePart::Link(..)),
+            _ => false,
+        }
+    }
+
     fn click(&mut self, stage: &Stage<'_>, player: &Player, target: StagePart, device: InputDevice) -> Option<Intent> {
         let part = match std::mem::take(&mut self.pointer) {
             Pointer::Released(pressed) if device == InputDevice::Pointer => pressed?,
