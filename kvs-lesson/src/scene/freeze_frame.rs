@@ -5,7 +5,7 @@ use std::slice;
 use kvs_draw::board::Board;
 use kvs_draw::figure::{self, DisplayMode, Drawing, FigureNote, FigureOptions};
 use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
-use kvs_player::{Command, Player};
+use kvs_player::Player;
 use kvs_process::store::{Figure, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -68,9 +68,7 @@ impl<'a> FreezeFrame<'a> {
             let Passage { recording, to, .. } = passage;
             let stopped = match last_player.filter(|player| leads_to(player, recording)) {
                 Some(mut player) => {
-                    // Continuing can't be refused, and no screen has to be updated.
-                    let _changes = player.apply(Command::Continue(Box::new(recording.clone()), *to));
-                    player.finish_seek();
+                    player.continue_to(recording.clone(), *to);
                     Self::of_player(player, StageOptions::default())
                 }
                 None => Self::new(recording, *to, StageOptions::default()),

@@ -9,6 +9,7 @@
 use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
+use kvs_sim::Recording;
 
 use super::follow::{Arrival, Followed};
 use super::recent_writes::RecentWrites;
@@ -279,6 +280,13 @@ impl Player {
     /// Finishes the current seek, however long it takes.
     pub fn finish_seek(&mut self) {
         self.continue_seek_within(NO_WORK_LIMIT);
+    }
+
+    /// Switches to a recording with further inputs, and goes on to `time` in it, however long that takes. Unlike a new
+    /// player, this doesn't repeat what both recordings have in common.
+    pub fn continue_to(&mut self, recording: Recording, time: Time) {
+        let _no_screen_to_update = self.change_recording(recording, time);
+        self.finish_seek();
     }
 
     /// Continues the current seek by about `work_max` at most. Returns true if it paused at a violation.

@@ -1,6 +1,6 @@
 //! Replays the steps of a storyboard as the zoo has shown them to the author.
 
-use kvs_player::{Command, Following, Player};
+use kvs_player::{Following, Player};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
@@ -21,9 +21,7 @@ impl StepPlayer {
     pub(super) fn play(&mut self, storyboard: &Storyboard, step: &StoryboardStep) -> &mut Player {
         let mut so_far = storyboard.recording.clone();
         so_far.swap_tail(step.inputs.end, Vec::new());
-        // Continuing can't be refused, and no screen has to be updated.
-        let _changes = self.0.apply(Command::Continue(Box::new(so_far), step.end));
-        self.0.finish_seek();
+        self.0.continue_to(so_far, step.end);
         &mut self.0
     }
 }
