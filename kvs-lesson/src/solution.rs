@@ -62,9 +62,7 @@ pub fn instruction(step: &Input, names: &Names) -> Option<String> {
     let name = |node: &NodeId| names.name(*node);
     Some(match step {
         Input::Call { client, call } => match &call.op {
-            KVSOperation::Put(_, value) if value.as_str() != name(client) => {
-                format!("let {} put {value}", name(client))
-            }
+            KVSOperation::Put(_, value) => format!("let {} put {value}", name(client)),
             op if op.is_write() => format!("let {} write", name(client)),
             _ => format!("let {} read", name(client)),
         },

@@ -16,7 +16,6 @@ use kvs_sim::{Input, judging_events};
 
 use super::{Feedback, PassageState, Playthrough, Success, miss, path};
 use crate::scene::PassageText;
-use crate::solution::instruction;
 use crate::task_result::result_of;
 
 /// How long a verdict stays cached while no request begins or ends. It must expire eventually, because a write can be
@@ -108,7 +107,7 @@ impl Playthrough {
             match progress.remaining {
                 [] if is_waiting => return None,
                 [last @ Input::Call { client: caller, .. }] if caller == client => {
-                    return instruction(last, player.names()).map(Feedback::NextStep);
+                    return self.instruction(last, player).map(Feedback::NextStep);
                 }
                 _ => {}
             }

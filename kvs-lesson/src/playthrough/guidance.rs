@@ -3,6 +3,8 @@
 //! A reader who hasn't started on a task may need a prompt. On the other hand, an explanation that appears too early
 //! would give away the solution to a task or the answer to a question.
 
+use std::iter;
+
 use kvs_draw::stage::StageOptions;
 use kvs_player::Player;
 use kvs_sim::{Input, Links};
@@ -91,15 +93,28 @@ impl Playthrough {
         (progress.is_on_track || !self.has_acted).then(|| step.clone())
     }
 
+    /// Words a step of the solution as an [`instruction`]. A write is named after its button, if that has a label.
+    pub(super) fn instruction(&self, step: &Input, player: &Player) -> Option<String> {
+        if let Input::Call { client, call } = step
+            && call.op.is_write()
+            && let options = self.scene.stage_options(player, &mut iter::empty())
+            && let Some((_, button)) = options
+                .buttons_of(*client)
+                .find(|(_, button)| button.call.op == call.op)
+            && let Some(label) = &button.label
+        {
+            return Some(format!("press {}'s button “{label}”", player.names().name(*client)));
+        }
+        instruction(step, player.names())
+    }
+
     /// Returns a hint for the open task: at first the author's, and then the next step of her solution.
     pub fn hint(&self, player: &Player) -> Option<String> {
         if !self.is_task_open() {
             return None;
         }
         let authors = Prompt::parse(self.text_above().task?).hint;
-        let step = self
-            .next_step(player)
-            .and_then(|step| instruction(&step, player.names()));
+        let step = self.next_step(player).and_then(|step| self.instruction(&step, player));
         let step = step.map(|step| sentence(&step));
         if self.has_acted {
             step.or(authors)
