@@ -123,7 +123,7 @@ impl Form {
             <label>{ "Picture" }
                 <select data-testid="scene-figure" {onchange}>
                     <option value="" selected={header.figure.is_none()}>{ "The servers" }</option>
-                    <optgroup label="A figure alone, at the full width">{ for options(ALONE) }</optgroup>
+                    <optgroup label="A figure alone">{ for options(ALONE) }</optgroup>
                     <optgroup label="A figure and the servers, with a switch">{ for options("") }</optgroup>
                 </select>
             </label>
