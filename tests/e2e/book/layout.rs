@@ -3,8 +3,8 @@
 //! A simulated reader plays them, and reports *flaws*, such as hidden controls and overlapping labels.
 
 use crate::harness::book::{
-    ALL_SCENES, LAPTOP_PAGE, PHONE_PAGE, SCREENS, chapters, is_later_part, layout_flaws, layout_flaws_of_failures,
-    open_book, prepare_reader,
+    ALL_SCENES, LAPTOP_PAGE, PHONE_PAGE, READER, SCREENS, chapters, is_later_part, layout_flaws,
+    layout_flaws_of_failures, open_book, prepare_reader,
 };
 use crate::harness::{LAPTOP, browse};
 
@@ -46,7 +46,7 @@ fn every_chapter_opens_with_a_cluster_that_plays_while_in_view() {
         // A later part of a chapter may begin with a puzzle or a proof.
         for chapter in chapters().into_iter().filter(|file| !is_later_part(file)) {
             open_book(&page, &chapter);
-            let scene = page.script("return reader.first()");
+            let scene = page.script(&format!("return {READER}.then((reader) => reader.first())"));
 
             let case = format!("{chapter} at {size:?}");
             let screens = scene["screensFromTop"].as_f64().expect("a number");

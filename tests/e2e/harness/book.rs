@@ -1,4 +1,4 @@
-//! Opens the pages of our book, and has `reader.js` play their scenes.
+//! Opens the pages of our book, and has the scripts in `pages/reader` play their scenes.
 
 use serde_json::json;
 
@@ -65,10 +65,12 @@ pub(crate) const PHONE_PAGE: PageSize = PageSize {
     height: 700,
 };
 
-/// Gives pages a size, a virtual clock, and the reader of `reader.js`.
+/// A JavaScript expression for the promise of the reader's module.
+pub(crate) const READER: &str = "import('/a/chapter/reader/main.js')";
+
+/// Gives pages a size, and the virtual clock that the [`READER`] needs.
 pub(crate) fn prepare_reader(page: &Page, PageSize { width, height }: PageSize) {
-    let source = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/reader.js")).expect("the reader");
-    page.prepare_pages(&source);
+    page.prepare_pages(include_str!("../pages/reader/clock.js"));
     page.resize(width, height);
     if width < height {
         page.with_touch();
@@ -92,7 +94,7 @@ pub(crate) fn layout_flaws_of_failures(selection: &str, size: PageSize) -> Vec<S
     check_scenes("fail", selection, size)
 }
 
-/// Runs a check of `reader.js` on scenes, and moves the mouse for it. A selection such as `two_quorums,raft` has those
+/// Runs a check of the reader on scenes, and moves the mouse for it. A selection such as `two_quorums,raft` has those
 /// whose paths contain one of its words. `KVS_SCENES` replaces it.
 fn check_scenes(check: &'static str, selection: &str, size: PageSize) -> Vec<String> {
     let selection = std::env::var("KVS_SCENES").unwrap_or_else(|_| selection.into());
@@ -105,7 +107,8 @@ fn check_scenes(check: &'static str, selection: &str, size: PageSize) -> Vec<Str
     let is_selected = |html: &str| html.contains("<kvs-zoo") && words.iter().any(|word| html.contains(word));
     for file in pages().iter().filter(|file| is_selected(&html(file))) {
         open_book(&page, file);
-        page.script(&format!("window.check = reader.{check}({})", json!(words)));
+        let start = format!("(reader) => void (window.check = reader.{check}({}))", json!(words));
+        page.script(&format!("return {READER}.then({start})"));
         let (count, found): (usize, Vec<String>) = loop {
             let mut step = page.script("return check.next()");
             if step["done"] == true {
