@@ -144,16 +144,16 @@ impl Table {
         &self.index.blocks[..count]
     }
 
-    /// Returns the entries of a block that are in `range`.
-    fn entries(
+    /// Appends the entries of a block that are in `range`.
+    fn read_entries(
         &self,
         files: &dyn Files,
         block: &Block,
         range: &KeyRange,
-    ) -> Result<VecDeque<TableEntry>, StorageFault> {
+        entries: &mut VecDeque<TableEntry>,
+    ) -> Result<(), StorageFault> {
         self.with_block(files, block, |body| {
             let mut rest = body;
-            let mut entries = VecDeque::new();
             while !rest.is_empty() {
                 let (entry, remainder) = postcard::take_from_bytes::<RawEntry<'_>>(rest).ok()?;
                 if range.contains_bytes(entry.key) {
@@ -161,7 +161,7 @@ impl Table {
                 }
                 rest = remainder;
             }
-            Some(entries)
+            Some(())
         })
     }
 
@@ -336,7 +336,11 @@ impl TableCursor {
             && let Some(table) = &self.table
             && let Some(block) = self.blocks.next()
         {
-            self.entries = table.entries(files, &table.index.blocks[block], range)?;
+            // Only the first and the last block can have keys outside of the range.
+            let block = &table.index.blocks[block];
+            let is_inside = range.contains(&block.first) && !self.blocks.is_empty();
+            let filter = if is_inside { &KeyRange::all() } else { range };
+            table.read_entries(files, block, filter, &mut self.entries)?;
         }
         Ok(())
     }
@@ -372,21 +376,24 @@ impl MergedCursors {
     }
 
     pub(super) fn next(&mut self, files: &dyn Files) -> Result<Option<TableEntry>, StorageFault> {
+        // Of the cursors so far, the newest one that is at the least key.
+        let mut least: Option<&mut TableCursor> = None;
         for cursor in &mut self.cursors {
             cursor.fill(files, &self.range)?;
-        }
-        let Some(least) = self.cursors.iter().filter_map(TableCursor::next_key).min().cloned() else {
-            return Ok(None);
-        };
-
-        // Advance every cursor that is at this key. The last of them has the newest entry.
-        let mut newest = None;
-        for cursor in &mut self.cursors {
-            if let Some(entry) = cursor.entries.pop_front_if(|(key, _)| *key == least) {
-                newest = Some(entry);
+            let Some(key) = cursor.next_key() else { continue };
+            let least_key = least.as_deref().and_then(TableCursor::next_key);
+            match least_key.map_or(Ordering::Less, |least_key| key.cmp(least_key)) {
+                Ordering::Less => least = Some(cursor),
+                Ordering::Equal => {
+                    // The newer entry hides the older one.
+                    if let Some(older) = least.replace(cursor) {
+                        older.entries.pop_front();
+                    }
+                }
+                Ordering::Greater => {}
             }
         }
-        Ok(newest)
+        Ok(least.and_then(|cursor| cursor.entries.pop_front()))
     }
 }
 
