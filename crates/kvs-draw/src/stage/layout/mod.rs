@@ -102,6 +102,8 @@ struct Placement {
 struct Placer<'a> {
     view: &'a ClusterView<'a>,
     needs: &'a [(Role, Needs)],
+    /// The role of each server, indexed by its ID.
+    roles: Vec<Role>,
     flow: Flow,
     /// The room that the people leave, in flow coordinates.
     room: Area,
@@ -320,7 +322,7 @@ impl Placer<'_> {
     }
 
     fn in_ring(&self, scale: Scale) -> Option<Placement> {
-        let size_of = |server| self.size_of(server, scale);
+        let size_of = self.card_sizes(scale);
         Some(Placement {
             scale: Some(scale),
             pattern: Pattern::Ring,
@@ -329,7 +331,7 @@ impl Placer<'_> {
     }
 
     fn in_grid(&self, scale: Scale, candidates: &[Blocks]) -> Option<Placement> {
-        let size_of = |server| self.size_of(server, scale);
+        let size_of = self.card_sizes(scale);
         candidates.iter().find_map(|blocks| {
             let mut room = self.room;
             let mut lane = self.flow.size(scale.lane);
@@ -347,10 +349,15 @@ impl Placer<'_> {
         })
     }
 
-    /// Returns the size of a server's card, in flow coordinates.
-    fn size_of(&self, server: NodeId, scale: Scale) -> Point {
-        let needs = needs_of(self.needs, self.view.config.role(server));
-        self.flow.size(scale.card(needs.unwrap_or(&Needs::default())).size())
+    /// Returns a function for the size of a server's card, in flow coordinates. Each frame tries many placements, so
+    /// this measures only one card of each role.
+    fn card_sizes(&self, scale: Scale) -> impl Fn(NodeId) -> Point {
+        let size = move |needs: &Needs| self.flow.size(scale.card(needs).size());
+        let sizes: Vec<(Role, Point)> = self.needs.iter().map(|(role, needs)| (*role, size(needs))).collect();
+        move |server| {
+            let of_role = sizes.iter().find(|(role, _)| *role == self.roles[server.index()]);
+            of_role.map_or_else(|| size(&Needs::default()), |(_, size)| *size)
+        }
     }
 }
 
@@ -416,6 +423,11 @@ fn place_servers(view: &ClusterView<'_>, flow: Flow, room: Area) -> (Vec<(Role, 
         let placer = Placer {
             view,
             needs: &needs,
+            roles: view
+                .config
+                .server_ids()
+                .map(|server| view.config.role(server))
+                .collect(),
             flow,
             room,
         };
