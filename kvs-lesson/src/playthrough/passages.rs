@@ -114,7 +114,7 @@ impl Playthrough {
     /// Jumps to the last passage of the current run and plays it. If that passage is a task, this shows the author's
     /// solution.
     pub(super) fn play_last_passage(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
-        let changes = self.restart(self.part, self.current_part().last_index(), player)?;
+        let changes = self.rewind(self.part, self.current_part().last_index(), player)?;
         Ok(changes.and(self.play_passage(player)?))
     }
 
@@ -126,8 +126,15 @@ impl Playthrough {
         passage: usize,
         player: &mut Player,
     ) -> Result<Changes, CommandError> {
+        let changes = self.rewind(part, passage, player)?;
+        Ok(changes.and(self.enter_passage(passage, player)?))
+    }
+
+    /// Like [`restart`](Self::restart), but leaves the player at the beginning of the run.
+    fn rewind(&mut self, part: usize, passage: usize, player: &mut Player) -> Result<Changes, CommandError> {
         *self = Self {
             part,
+            passage,
             has_begun: true,
             active_game: self.active_game.take(),
             experiment: self.experiment.take(),
@@ -140,7 +147,7 @@ impl Playthrough {
         let changes = player.apply(Command::Load(Box::new(recording), Time::ZERO))?;
         player.ignore_recorded_inputs();
         player.set_following(self.following());
-        Ok(changes.and(self.enter_passage(passage, player)?))
+        Ok(changes)
     }
 
     pub(super) fn enter_passage(&mut self, index: usize, player: &mut Player) -> Result<Changes, CommandError> {

@@ -53,6 +53,24 @@ fn tap_on_a_poster_reaches_the_scene_once_that_has_loaded() {
 }
 
 #[test]
+fn scene_with_traffic_says_that_it_is_busy_before_it_shows_its_solution() {
+    let page = browse(NARROW);
+    open_book(&page, "load.html");
+    let scene = go_to_scene(&page, "budget");
+    scene.wait_for("[data-testid=scene-show]:enabled");
+    scene.eval(
+        "new MutationObserver(() => (window.wasBusy ||= find('[data-testid=scene-busy]') !== null))
+            .observe(element.shadowRoot, { childList: true, subtree: true })",
+    );
+
+    scene.click("[data-testid=scene-show]");
+
+    scene.wait_for_text("[data-testid=scene-head]", "The shop comes back");
+    assert_eq!(page.script("return window.wasBusy"), true);
+    assert_eq!(scene.eval("find('[data-testid=scene-busy]') === null"), true);
+}
+
+#[test]
 fn loaded_scene_is_as_high_as_its_poster() {
     let page = browse(LAPTOP);
     for PageSize { width, height } in SCREENS {

@@ -29,6 +29,7 @@ mod scene;
 mod scene_controls;
 mod scene_people;
 mod seek_status;
+mod slow_action;
 mod solved;
 mod stage;
 mod tools;
@@ -58,6 +59,7 @@ use self::listeners::listeners;
 use self::memory::MemoryMonitor;
 pub use self::message::Msg;
 use self::panel_cache::{PanelCache, PanelGroup};
+use self::slow_action::SlowAction;
 use self::solved::SolvedReporter;
 use self::stage::{StageCanvas, Stages};
 use super::frame::prefers_reduced_motion;
@@ -138,6 +140,7 @@ pub struct App {
     pane: Option<Pane>,
     /// The term of the caption whose definition the reader has asked for.
     explained_term: Option<Term>,
+    slow_action: Option<SlowAction>,
     stages: Stages,
     figure: FigureCanvas,
     /// Whether to repaint all pictures after the next render. Painting has to wait until then, because the render may
@@ -166,6 +169,7 @@ struct Parts<'a> {
     verdicts: Option<&'a Rc<Verdicts>>,
     notice: Option<&'a AttrValue>,
     explained_term: Option<Term>,
+    has_slow_action: bool,
 }
 
 impl Component for App {
@@ -193,6 +197,7 @@ impl Component for App {
             notice,
             pane: None,
             explained_term: None,
+            slow_action: None,
             stages: Stages::default(),
             figure: FigureCanvas::default(),
             needs_paint: true,
@@ -251,6 +256,7 @@ impl Component for App {
             verdicts: self.verdicts.as_ref(),
             notice: self.notice.as_ref(),
             explained_term: self.explained_term,
+            has_slow_action: self.slow_action.is_some(),
         };
         let scene = scene::view(parts, self.pane);
         let html = match &ctx.props().location {
@@ -300,7 +306,17 @@ impl App {
     fn handle_message(&mut self, ctx: &Context<Self>, msg: Msg) -> bool {
         match msg {
             Msg::Command(command) => self.apply_command(ctx, command),
+            Msg::Guide(GuideEvent::Scene(action))
+                if self.player.read(|player| SlowAction::is_slow(&action, player)) =>
+            {
+                self.slow_action = Some(SlowAction::new(action, ctx.link().callback(|()| Msg::DoSlowAction)));
+            }
             Msg::Guide(event) => self.handle_guide_event(ctx, event),
+            Msg::DoSlowAction => {
+                if let Some(SlowAction { action, .. }) = self.slow_action.take() {
+                    self.handle_guide_event(ctx, GuideEvent::Scene(action));
+                }
+            }
             Msg::Key(action) => self.handle_key(ctx, action),
             Msg::Select(selection) => self.stages[self.player.side].select(selection),
             Msg::OpenMenu(selection) => self.stages[self.player.side].toggle_menu(selection),
