@@ -1,13 +1,16 @@
-//! `raft-rs`, stepped in the same way: a queue of messages, the log in memory, and our own state machine.
+//! `raft-rs`, stepped in the same way: a queue of messages, and our own journal, disk and state machine.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-use kvs_core::storage::{KVSCore, Machine};
+use kvs_core::storage::{KVSCore, Machine, MachineSnapshot};
+use kvs_process::disk::journal::Journal;
+use kvs_process::disk::{Disk, Honesty};
 use kvs_process::model::{MachineState, Request, Response};
 use raft::eraftpb::{ConfState, Entry, Message};
 use raft::storage::MemStorage;
-use raft::{Config, RawNode};
+use raft::{Config, GetEntriesContext, RawNode};
+use serde::{Deserialize, Serialize};
 use slog::{Discard, Logger, o};
 
 use super::{SERVERS, SNAPSHOT_EVERY, Store};
@@ -16,6 +19,46 @@ struct Member {
     raft: RawNode<MemStorage>,
     machine: Machine,
     cut: u64,
+    /// As in our Raft, each record repeats the term, the vote and the end of the log.
+    journal: Journal<(MachineSnapshot, Vec<StoredEntry>), Vec<StoredEntry>, 4>,
+    disk: Disk,
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredEntry {
+    term: u64,
+    index: u64,
+    data: bytes::Bytes,
+}
+
+impl Member {
+    /// Writes new entries to the journal. Writes are durable at once.
+    fn persist(&mut self, entries: &[Entry]) {
+        let raft = &self.raft.raft;
+        let log = &raft.raft_log;
+        self.journal
+            .promise([raft.term, raft.vote, log.last_term(), log.last_index()]);
+        self.journal.append(&mut self.disk, &stored(entries));
+        self.disk.reach_medium(self.disk.last_write());
+    }
+
+    /// Starts a new file of the journal, with a snapshot and the entries after it.
+    fn checkpoint(&mut self, applied: u64) {
+        let log = &self.raft.raft.raft_log;
+        let later = log.entries(applied + 1, None, GetEntriesContext::empty(false));
+        let checkpoint = (self.machine.snapshot(), stored(&later.expect("they aren't compacted")));
+        self.journal.checkpoint(&mut self.disk, &checkpoint);
+        self.disk.reach_medium(self.disk.last_write());
+    }
+}
+
+fn stored(entries: &[Entry]) -> Vec<StoredEntry> {
+    let store = |entry: &Entry| StoredEntry {
+        term: entry.term,
+        index: entry.index,
+        data: entry.data.clone(),
+    };
+    entries.iter().map(store).collect()
 }
 
 pub struct Cluster {
@@ -47,6 +90,8 @@ impl Cluster {
                 raft,
                 machine: Machine::new(MachineState::new(KVSCore::default()), true, None),
                 cut: 0,
+                journal: Journal::default(),
+                disk: Disk::new(Honesty::Honest),
             }
         };
         let mut cluster = Self {
@@ -96,6 +141,9 @@ impl Cluster {
             if let Some(state) = ready.hs() {
                 store.wl().set_hardstate(state.clone());
             }
+            if ready.must_sync() {
+                member.persist(ready.entries());
+            }
             envelopes.extend(ready.take_persisted_messages());
             let mut light = member.raft.advance(ready);
             if let Some(commit) = light.commit_index() {
@@ -119,8 +167,7 @@ impl Cluster {
         }
         if last.index > member.cut + SNAPSHOT_EVERY {
             member.cut = last.index - 1;
-            // A real server would write the snapshot to disk. Here, it is only created.
-            let _snapshot = member.machine.snapshot();
+            member.checkpoint(last.index);
             member
                 .raft
                 .raft
