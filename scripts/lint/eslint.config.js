@@ -9,4 +9,6 @@ export default [
   { rules: { eqeqeq: "error", "no-var": "error", "prefer-const": "error" } },
   { files: IN_BROWSERS, languageOptions: { globals: globals.browser } },
   { ignores: IN_BROWSERS, languageOptions: { globals: globals.nodeBuiltin } },
+  // These send some of their functions to a browser.
+  { files: ["tests/speed/*.mjs"], languageOptions: { globals: globals.browser } },
 ];

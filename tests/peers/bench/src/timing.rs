@@ -13,10 +13,15 @@ const ROUNDS: usize = 3;
 
 /// Returns the processor time that all threads take for some work, and its result.
 pub fn processor_time<T>(work: impl FnOnce() -> T) -> (f64, T) {
-    let now = || Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).expect("the time is not negative");
-    let start = now();
+    let start = processor_clock();
     let result = black_box(work());
-    ((now() - start).as_secs_f64(), result)
+    ((processor_clock() - start).as_secs_f64(), result)
+}
+
+/// Stays a function of its own, so that Callgrind can count the instructions between two calls.
+#[inline(never)]
+fn processor_clock() -> Duration {
+    Duration::try_from(clock_gettime(ClockId::ProcessCPUTime)).expect("the time is not negative")
 }
 
 /// Returns the time that passes during some work, with the waits for disks and other processes, and its result.
