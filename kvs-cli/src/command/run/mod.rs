@@ -18,7 +18,7 @@ use kvs_process::time::Time;
 use kvs_search::explore::{missing_violation, violation_error};
 use kvs_sim::check::play;
 use kvs_sim::export;
-use kvs_sim::schedule::{Narration, Schedule, ScheduleOutcome};
+use kvs_sim::schedule::{LineProblem, Narration, Schedule, ScheduleOutcome};
 use kvs_sim::words::counted;
 use serde::Serialize;
 use serde_json::json;
@@ -119,7 +119,8 @@ impl Arguments {
         kvs_process::store::guard::protect(&mut schedule.config);
 
         let (outcome, findings) = simulate(schedule, library);
-        let steps = if self.quiet { Vec::new() } else { self.steps(&outcome) };
+        let has_steps = !self.quiet && !is_too_long(&outcome);
+        let steps = if has_steps { self.steps(&outcome) } else { Vec::new() };
         let expectations = schedule
             .lines
             .iter()
@@ -223,6 +224,9 @@ impl PrintedStep {
 /// Runs a schedule, and checks its invariants and guarantees.
 fn simulate(schedule: &Schedule, library: &Library) -> (ScheduleOutcome, Vec<RunFinding>) {
     let mut outcome = play(schedule, &mut RunProgress::simulating());
+    if is_too_long(&outcome) {
+        return (outcome, Vec::new());
+    }
     let findings = findings::collect(&outcome, library);
     if outcome.failure.is_none() {
         let _spinner = progress(0, "{spinner} comparing with the expectations, {elapsed}");
@@ -234,6 +238,14 @@ fn simulate(schedule: &Schedule, library: &Library) -> (ScheduleOutcome, Vec<Run
         };
     }
     (outcome, findings)
+}
+
+/// Whether the run was refused for its number of events. To describe or check it would only delay that answer.
+fn is_too_long(outcome: &ScheduleOutcome) -> bool {
+    matches!(
+        outcome.failure.as_ref().map(|failure| &failure.problem),
+        Some(LineProblem::TooManyEvents { .. } | LineProblem::TooManyEventsAhead(_))
+    )
 }
 
 /// Loads a schedule. Fails if it, or one of its verdicts, would pass without testing anything.
