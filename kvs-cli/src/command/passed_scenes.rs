@@ -5,6 +5,8 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
+use super::output::warn;
+
 /// The folder beside `book.toml`. It can be deleted at any time.
 const FOLDER: &str = ".kvs-cache";
 const FILE: &str = "passed";
@@ -48,12 +50,26 @@ impl PassedScenes {
         self.current.insert(fingerprint);
     }
 
-    /// Replaces the passes of the last build with those of this one.
-    pub(super) fn save(&self) -> io::Result<()> {
+    /// Also keeps the passes of the last build, for an author who takes her mistake back.
+    pub(super) fn keep_earlier(&mut self) {
+        self.current.extend(&self.earlier);
+    }
+
+    /// Replaces the passes of the last build with those of this one. Only warns if it can't.
+    pub(super) fn save(&self) {
         // `mdbook serve` may watch the folder, and would build again after each write.
         let Some((folder, _)) = self.cache.as_ref().filter(|_| self.current != self.earlier) else {
-            return Ok(());
+            return;
         };
+        if let Err(why) = self.write_into(folder) {
+            let folder = folder.display();
+            warn(format_args!(
+                "can't write into {folder}, so the next build will check all scenes again: {why}"
+            ));
+        }
+    }
+
+    fn write_into(&self, folder: &Path) -> io::Result<()> {
         let lines = self.current.iter().map(|fingerprint| format!("{fingerprint}\n"));
         fs::create_dir_all(folder)?;
         fs::write(folder.join(".gitignore"), "*\n")?;

@@ -191,15 +191,20 @@ impl SceneChecks {
         // One file can name another, so any of them may matter.
         let files = library.files_from(0);
         let file_texts: Vec<_> = files.iter().map(|file| (&file.path, &file.text)).collect();
-        let fingerprint = passed.fingerprint(&(self, &linked, file_texts));
 
-        let mut mistakes = Vec::new();
-        if !passed.has_passed(fingerprint) {
+        let played = passed.fingerprint(&(&linked, &file_texts));
+        if !passed.has_passed(played) {
             review.play()?;
+        }
+        passed.add(played);
+
+        let tried = passed.fingerprint(&(self, without_captions(&linked), &file_texts));
+        let mut mistakes = Vec::new();
+        if !passed.has_passed(tried) {
             mistakes = self.try_suggestions(&review, attacks);
         }
         if mistakes.is_empty() {
-            passed.add(fingerprint);
+            passed.add(tried);
         }
         Ok((review, mistakes))
     }
@@ -223,4 +228,17 @@ impl SceneChecks {
             scenes: attacks,
         })
     }
+}
+
+/// Returns the lines of a scene, of which those that only have words for the reader are cut to their keywords. The
+/// verdicts on its suggestions don't depend on the rest.
+fn without_captions(scene: &str) -> Vec<&str> {
+    let keywords = ["title ", "say ", "task ", "puzzle ", "done "];
+    let shortened = |line| {
+        keywords
+            .into_iter()
+            .find(|keyword| str::starts_with(line, keyword))
+            .unwrap_or(line)
+    };
+    scene.lines().map(shortened).collect()
 }

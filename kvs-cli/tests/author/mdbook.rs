@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Book, CORRECT_RULE, SCENE, STORE};
+use super::{Book, SCENE, STORE};
 use crate::program::{CommandExt, ERROR, SUCCESS, assert_contains};
 
 fn kvs_block(text: &str) -> String {
@@ -150,6 +150,16 @@ fn rebuild_checks_a_scene_that_has_changed_or_failed() {
 }
 
 #[test]
+fn rebuild_checks_a_suggestion_that_has_changed() {
+    let book = Book::new();
+    build(&book, SCENE, "--runs 10", SUCCESS);
+
+    let mislabeled = SCENE.replacen("suggestion wrong", "suggestion right", 1);
+
+    build(&book, &mislabeled, "--runs 10", ERROR);
+}
+
+#[test]
 fn quick_pass_does_not_count_for_a_full_build() {
     let book = Book::new();
     let mislabeled = SCENE.replacen("suggestion wrong", "suggestion right", 1);
@@ -163,7 +173,8 @@ fn rebuild_checks_a_scene_whose_store_has_changed() {
     let book = Book::new();
     build(&book, SCENE, "--runs 10", SUCCESS);
 
-    let book = book.with("src/chain.rs", &STORE.replace(CORRECT_RULE, "version != self.version"));
+    let takes_every_copy = STORE.replace("if self.takes(version)", "if self.takes(version) || true");
+    let book = book.with("src/chain.rs", &takes_every_copy);
 
     build(&book, SCENE, "--runs 10", ERROR);
 }

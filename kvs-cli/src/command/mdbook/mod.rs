@@ -20,7 +20,7 @@ use serde_json::Value;
 use self::chapter::Preprocessor;
 use self::settings::{SETUP, Settings};
 use super::input;
-use super::output::{Status, print_error, say, warn};
+use super::output::{Status, print_error, say};
 use super::passed_scenes::PassedScenes;
 use super::scenes::SceneChecks;
 use crate::{Result, error, log};
@@ -70,9 +70,10 @@ impl Arguments {
         let mistakes = self.checks.mistakes(&findings.scenes, library, &mut passed);
         findings.mistakes.extend(mistakes);
         findings.mistakes.dedup();
-        if let Err(why) = passed.save() {
-            warn(format_args!("the next build will check all scenes again: {why}"));
+        if !findings.mistakes.is_empty() {
+            passed.keep_earlier();
         }
+        passed.save();
 
         if !findings.mistakes.is_empty() {
             findings.mistakes.iter().for_each(print_error);
