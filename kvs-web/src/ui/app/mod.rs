@@ -371,7 +371,8 @@ impl App {
             Msg::InSight(is_in_sight) => {
                 self.animation.is_out_of_sight = !is_in_sight;
                 self.update_animation(ctx);
-                return false;
+                // On a phone, a menu is fixed to the screen, where it would seem to belong to the next scene.
+                return !is_in_sight && self.stages[self.player.side].close_menu();
             }
             Msg::InDocument(is_in_document) => {
                 self.listeners = if is_in_document { listeners(ctx) } else { Vec::new() };
@@ -560,7 +561,9 @@ impl App {
                 self.bring_into_view(".stage");
             }
             GuideEvent::OpenStore(_) => return self.change_stores(ctx, |runs, side| runs.handle_event(side, event)),
-            GuideEvent::Scene(_) => self.stages[self.player.side].close_menu(),
+            GuideEvent::Scene(_) => {
+                self.stages[self.player.side].close_menu();
+            }
             // Forget the reader's choice of pane, so that the result of the search comes to the front.
             GuideEvent::Searched(JobReport::Found(_)) => self.pane = None,
             _ => {}

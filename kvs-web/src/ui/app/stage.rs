@@ -141,10 +141,13 @@ impl StageCanvas {
         self.is_menu_open = !is_closing;
     }
 
-    pub(super) fn close_menu(&mut self) {
-        if self.is_menu_open {
+    /// Returns whether the menu was open.
+    pub(super) fn close_menu(&mut self) -> bool {
+        let was_open = self.is_menu_open;
+        if was_open {
             self.select(Selection::Nothing);
         }
+        was_open
     }
 
     /// Clears the selection, and abandons any gesture. Returns whether there was either.
