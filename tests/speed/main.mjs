@@ -1,4 +1,4 @@
-// Measures how long users wait, and prints a table for each group that is named. `scripts/bench` builds what this needs.
+// Measures how long users wait, and prints a table for each named group. `scripts/bench` builds what this needs.
 import { Site } from "./browser.mjs";
 import { printGrowth } from "./growth.mjs";
 import { printPhone } from "./phone.mjs";
