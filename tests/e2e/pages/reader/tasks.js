@@ -218,7 +218,7 @@ export class TaskSolver {
         if (count === 0) yield* this.useStage(solution[index]);
         index += count || 1;
       } catch (error) {
-        throw new Error(`${solution[index]}: ${error.message}`);
+        throw new Error(`${solution[index]}: ${error.message}`, { cause: error });
       }
     }
     if (await watch(PATIENCE_MS, this.scene.hasWon)) return;
