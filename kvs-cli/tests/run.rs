@@ -97,6 +97,16 @@ fn failed_expectation_is_reported_with_its_line() {
 }
 
 #[test]
+fn run_past_the_limit_on_events_is_refused_without_its_timeline() {
+    let folder = folder_with(&[("long.kvs", "zoo raft\nput k=x\nrun 1000000000s\n")]);
+
+    let report = kvs("run long.kvs").current_dir(&folder).exits_with(FAILURE).stdout;
+
+    assert_contains(&report, "line 3: this would take more than 10000000 events");
+    assert_eq!(report.lines().count(), 2, "only the title and the refusal: {report}");
+}
+
+#[test]
 fn parse_error_is_reported_with_its_column() {
     let folder = folder_with(&[("broken.kvs", "get k -> R7\n")]);
 

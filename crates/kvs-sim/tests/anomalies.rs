@@ -14,7 +14,7 @@ const SECOND_OPERATION: usize = 1;
 
 fn first_anomaly(text: &str) -> Option<Anomaly> {
     let outcome = run(text);
-    Anomaly::first(&outcome.recording, outcome.end, Budget::LIVE)
+    Anomaly::first(&outcome.recording, outcome.end, Budget::LIVE, &mut ())
 }
 
 #[test]
@@ -113,7 +113,7 @@ fn every_schedule_file_that_breaks_a_guarantee_has_a_well_formed_anomaly() {
         let outcome = parse(&text).run(&mut ());
         let breaks_a_guarantee = outcome.verdicts.iter().any(|expected| !expected.holds);
 
-        let Some(anomaly) = Anomaly::first(&outcome.recording, outcome.end, Budget::LIVE) else {
+        let Some(anomaly) = Anomaly::first(&outcome.recording, outcome.end, Budget::LIVE, &mut ()) else {
             assert!(!breaks_a_guarantee, "{name} has no anomaly");
             continue;
         };

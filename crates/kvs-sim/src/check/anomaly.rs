@@ -11,6 +11,7 @@ use kvs_process::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::{CheckedRun, Judge, isolation, replicas};
+use crate::world::Observer;
 use crate::{History, HistoryEvent, Recording, Replay, Runner};
 
 /// The guarantees that a wrong answer can break. They are listed weakest first, because breaking a weak guarantee says
@@ -56,7 +57,8 @@ pub enum AnomalyKind {
 
 impl Anomaly {
     /// Finds the first anomaly of a recording up to `until`. May miss an anomaly if a check runs out of budget.
-    pub fn first(recording: &Recording, until: Time, budget: Budget) -> Option<Self> {
+    /// The `observer` sees each step on the way.
+    pub fn first(recording: &Recording, until: Time, budget: Budget, observer: &mut dyn Observer) -> Option<Self> {
         let mut runner = Runner::new(recording.clone(), &mut ());
         let mut judge = Judge::new(&recording.config);
         let settling_time = replicas::settling_time(&recording.config);
@@ -69,7 +71,7 @@ impl Anomaly {
             if is_over {
                 runner.advance_to(until, &mut ());
             } else {
-                runner.step(&mut ());
+                runner.step(observer);
             }
 
             // Check after each input, call and return, and once more when the replicas have had time to settle.

@@ -176,7 +176,7 @@ fn first_anomaly(outcome: &ScheduleOutcome, progress: &mut RunProgress) -> Optio
         ..
     } = outcome;
     if history.operations().len() <= SHORT_RUN_OPERATIONS_MAX {
-        return Anomaly::first(recording, *end, Budget::QUICK);
+        return Anomaly::first(recording, *end, Budget::QUICK, progress);
     }
 
     let mut check = LiveCheck::new(&recording.config);
