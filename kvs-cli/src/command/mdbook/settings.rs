@@ -43,12 +43,13 @@ impl Settings {
         let config = &context["config"];
         let table = Option::<Table>::deserialize(&config["preprocessor"]["kvs"])
             .map_err(|why| error(format!("book.toml, in `preprocessor.kvs`: {why}")))?;
-        let root = Path::new(context["root"].as_str().unwrap_or_default());
+        let root = context["root"].as_str().map(Path::new);
+        let source = config["book"]["src"].as_str().unwrap_or("src");
         // Under another name than `kvs`, we can't tell which table is ours.
         let runs_after_links = |table: &Table| table.after.iter().any(|name| name == "links");
         Ok(Self {
-            root: context["root"].as_str().map(PathBuf::from),
-            folder: root.join(config["book"]["src"].as_str().unwrap_or("src")),
+            root: root.map(PathBuf::from),
+            folder: root.map_or_else(|| source.into(), |root| root.join(source)),
             are_includes_expanded: table.as_ref().is_none_or(runs_after_links),
             script: table.and_then(|table| table.script),
         })
