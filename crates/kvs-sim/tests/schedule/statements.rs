@@ -191,6 +191,13 @@ fn line_far_beyond_the_limit_on_events_is_refused_early() {
 }
 
 #[test]
+fn time_too_long_to_count_is_refused_for_its_length() {
+    let mistake = parse_schedule("run 99999999999999999999s").unwrap_err().to_string();
+
+    assert!(mistake.contains("expected a shorter time"), "{mistake}");
+}
+
+#[test]
 fn failed_run_is_recorded_up_to_the_failed_line() {
     let schedule = parse_schedule(
         "put k=x -> R1 expect ok

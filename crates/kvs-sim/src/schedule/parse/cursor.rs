@@ -19,6 +19,9 @@ use super::slips;
 use crate::schedule::tokens::{LocatedToken, Token, char_count, tokenize};
 use crate::schedule::{ParseError, ParseProblem, Schedule};
 
+/// A [`Span`] can hold any number of seconds with this many digits.
+const SPAN_DIGITS_MAX: usize = 13;
+
 pub(super) type Parsed<T> = Result<T, ParseError>;
 
 pub(super) struct TokenizedLine<'a> {
@@ -256,7 +259,13 @@ impl<'a> Cursor<'a> {
     }
 
     pub(super) fn span(&mut self) -> Parsed<Span> {
-        self.parse_word("a time, such as 200ms or 1.5s", parse_span)
+        let digits = |word: &str| word.bytes().take_while(u8::is_ascii_digit).count();
+        let expected = if self.peek_word().is_some_and(|word| digits(word) > SPAN_DIGITS_MAX) {
+            "a shorter time"
+        } else {
+            "a time, such as 200ms or 1.5s"
+        };
+        self.parse_word(expected, parse_span)
     }
 
     /// Parses a word or a quoted text.
