@@ -1,5 +1,7 @@
 //! A run at its current moment, together with the places of its nodes.
 
+use std::rc::Rc;
+
 use kvs_player::Player;
 
 use super::layout::Layout;
@@ -14,15 +16,31 @@ const MESSAGE_WIDTH: f64 = 120.0;
 /// The current moment of a run, laid out in a rectangle.
 pub struct Stage<'a> {
     pub(super) view: ClusterView<'a>,
-    pub(super) layout: Layout,
+    pub(super) layout: Rc<Layout>,
 }
+
+/// The places of a stage's nodes, which an animation keeps for as long as it keeps their cards.
+pub struct Placement(Rc<Layout>);
 
 impl<'a> Stage<'a> {
     /// Lays out the player's current moment in an area of `width` by `height` pixels.
     pub fn new(player: &'a Player, options: &'a StageOptions, width: f64, height: f64) -> Self {
         let view = ClusterView::new(player, options);
-        let layout = Layout::new(&view, width, height);
+        let layout = Rc::new(Layout::new(&view, width, height));
         Self { view, layout }
+    }
+
+    /// Like [`new`](Self::new), but leaves the nodes where an earlier stage of the same run had them.
+    pub fn with_placement(player: &'a Player, options: &'a StageOptions, placement: &Placement) -> Self {
+        Self {
+            view: ClusterView::new(player, options),
+            layout: placement.0.clone(),
+        }
+    }
+
+    /// Returns the places of the nodes, for [`with_placement`](Self::with_placement).
+    pub fn placement(&self) -> Placement {
+        Placement(self.layout.clone())
     }
 
     /// Returns the height of the stage in pixels.

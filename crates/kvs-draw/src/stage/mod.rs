@@ -45,7 +45,7 @@ use kvs_player::Player;
 use kvs_process::store::ClusterConfig;
 
 pub use self::anomaly::AnomalyHighlight;
-pub use self::cluster::Stage;
+pub use self::cluster::{Placement, Stage};
 pub use self::gestures::{Gestures, takes_requests};
 pub use self::options::{RequestButton, StageOptions};
 pub use self::part::{Intent, StagePart};

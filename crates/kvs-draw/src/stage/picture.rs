@@ -48,8 +48,8 @@ impl Stage<'_> {
         draw_layers(&self.frame(interaction, preview.nodes()), &preview)
     }
 
-    /// Draws only those children of the `svg` element that have the messages. Between two steps of a round, nothing
-    /// else moves, so an animation can keep the rest of its last picture.
+    /// Draws only those children of the `svg` element that have the messages. Between two steps, little else
+    /// moves, so an animation can keep the rest of its last picture.
     pub fn draw_messages(&self, interaction: &Interaction) -> [Element; 2] {
         message_layers(messages::draw(&self.frame(interaction, &[])))
     }
