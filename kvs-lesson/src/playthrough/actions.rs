@@ -110,10 +110,13 @@ impl Playthrough {
                 Ok(changes.and(self.check_task(player)))
             }
             Command::Inputs(_) | Command::Continue(..) | Command::SetOption { .. } if !self.is_locked() => {
+                let mut changes = Changes::default();
                 if !matches!(command, Command::SetOption { .. }) {
+                    // An input in the middle of a seek would discard the rest of the run.
+                    changes = self.finish_seek(player)?;
                     self.follow_reader(player);
                 }
-                let changes = player.apply(command)?;
+                changes = changes.and(player.apply(command)?);
                 self.record_action(changes);
                 Ok(changes.and(player.apply(Command::Play)?))
             }
@@ -196,7 +199,6 @@ impl Playthrough {
         // Go straight to the task, because the captions before it describe a run with the author's settings.
         let changes = self.restart(self.part, self.current_part().last_index(), player)?;
         let replayed = player.apply(Command::Reconfigure(Box::new(reader_config)))?;
-        player.finish_seek();
         Ok(changes.and(replayed).and(play_if_quiet(player)?))
     }
 
@@ -299,13 +301,12 @@ impl Playthrough {
 
         // Load the author's whole run, and go to its end. `Reconfigure` then replays it with the new configuration.
         let restarted = self.restart(0, self.scene.parts[0].last_index(), player)?;
-        let ended = self.end_passage(player)?;
+        let ended = self.end_passage(player)?.and(self.finish_seek(player)?);
 
         // The author's notes only apply to the original configuration. If `config` differs from it, setting `has_acted`
         // hides them.
         self.has_acted = config != *player.config();
         let replayed = player.apply(Command::Reconfigure(Box::new(config)))?;
-        player.finish_seek();
         Ok(restarted.and(ended).and(replayed))
     }
 }

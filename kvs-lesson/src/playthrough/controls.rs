@@ -63,11 +63,17 @@ impl Playthrough {
     }
 
     pub(super) fn press_button(&mut self, index: usize, player: &mut Player) -> Result<Changes, CommandError> {
-        let Some(button) = self.scene.header.buttons.get(index) else {
-            return Ok(Changes::default());
-        };
-        let command = to_command(&button.statements, player)?;
-        self.apply(command, player)
+        match self.scene.clone().header.buttons.get(index) {
+            Some(button) => self.execute(&button.statements, player),
+            None => Ok(Changes::default()),
+        }
+    }
+
+    /// Executes statements at the moment that the scene shows, or is on its way to.
+    fn execute(&mut self, statements: &[Statement], player: &mut Player) -> Result<Changes, CommandError> {
+        let changes = self.finish_seek(player)?;
+        let command = to_command(statements, player)?;
+        Ok(changes.and(self.apply(command, player)?))
     }
 
     pub(super) fn move_control(
@@ -76,7 +82,7 @@ impl Playthrough {
         position: usize,
         player: &mut Player,
     ) -> Result<Changes, CommandError> {
-        match self.scene.header.controls.get(control) {
+        match self.scene.clone().header.controls.get(control) {
             Some(Control::Setting(setting)) if let Some(value) = setting.values.get(position) => self.apply(
                 Command::SetOption {
                     name: setting.option,
@@ -85,8 +91,7 @@ impl Playthrough {
                 player,
             ),
             Some(Control::Slider(slider)) if let Some((_, statement)) = slider.positions.get(position) => {
-                let command = to_command(slice::from_ref(statement), player)?;
-                let changes = self.apply(command, player)?;
+                let changes = self.execute(slice::from_ref(statement), player)?;
                 self.slider_positions[control] = Some(position);
                 Ok(changes)
             }

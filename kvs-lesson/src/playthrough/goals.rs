@@ -30,7 +30,7 @@ impl Playthrough {
     /// A completed task stays completed until the run is replaced, for example because a setting has changed.
     pub(super) fn check_task(&mut self, player: &Player) -> Changes {
         let is_settled = self.success.is_some() && !self.must_recheck_goals;
-        if self.state != PassageState::ReadersTurn || player.is_seeking() || is_settled {
+        if self.state != PassageState::ReadersTurn || self.puzzle.is_some() || player.is_seeking() || is_settled {
             return Changes::default();
         }
         // If the stage is showing the path of a request step by step, wait for the last step. The success message would

@@ -3,6 +3,9 @@
 //! A passage is entered, played and ended. A caption plays as soon as it is entered. A question first waits for the
 //! reader's answer, and a task plays only if the reader asks for the solution. When a passage ends, the scene enters
 //! the next one, waits for "Next", or hands the run over to the reader.
+//!
+//! The way to a passage can be longer than the player's [work limit](Player::set_work_limit). Later frames then
+//! continue the seek, and whatever depends on the state of the run waits for `Playthrough::arrive`.
 
 use kvs_player::{Changes, Command, CommandError, Following, Player};
 use kvs_process::time::Time;
@@ -39,7 +42,27 @@ impl Playthrough {
         }
 
         let changes = self.play_last_passage(player)?;
-        Ok(changes.and(self.end_passage(player)?))
+        let ended = self.end_passage(player)?;
+        Ok(changes.and(ended).and(self.finish_seek(player)?))
+    }
+
+    /// Takes the player to where the scene has sent it, however long that takes.
+    pub(super) fn finish_seek(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        let mut changes = Changes::default();
+        while player.is_seeking() {
+            player.finish_seek();
+            changes = changes.and(Changes::TIME).and(self.arrive(player)?);
+        }
+        Ok(changes)
+    }
+
+    /// Does what had to wait for the end of a long seek.
+    pub(super) fn arrive(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+        match self.state {
+            PassageState::Playing if player.now() >= self.current_passage().to => self.end_passage(player),
+            PassageState::ReadersTurn if !self.has_acted && self.puzzle.is_none() => play_if_quiet(player),
+            _ => Ok(Changes::PLAYBACK),
+        }
     }
 
     /// Whether [`SceneAction::Previous`](super::SceneAction::Previous) leads anywhere.
@@ -192,6 +215,10 @@ impl Playthrough {
     pub(super) fn end_passage(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
         let passage = self.current_passage();
         let mut changes = pause_at(&passage.recording, passage.to, player)?;
+        if player.is_seeking() {
+            self.state = PassageState::Playing;
+            return Ok(changes);
+        }
 
         if self.passage == self.current_part().last_index() {
             self.success = self.has_task().then_some(Success::Author);
@@ -210,30 +237,23 @@ impl Playthrough {
     }
 }
 
-/// Takes the player to the time `at` in `recording`, and pauses.
+/// Sends the player to the time `at` in `recording`, and pauses.
 fn pause_at(recording: &Recording, at: Time, player: &mut Player) -> Result<Changes, CommandError> {
-    let command = if recording == player.recording() {
+    let command = if recording == player.recording() && at <= player.seek_limit() {
         Command::Seek(at)
     } else if recording.config == *player.config() {
         Command::Continue(Box::new(recording.clone()), at)
     } else {
         Command::Load(Box::new(recording.clone()), at)
     };
-    let mut changes = player.apply(command)?;
-    player.finish_seek();
-
-    // The player limits how far a single seek can go, so a distant time takes several seeks.
-    while player.now() < at {
-        changes = changes.and(player.apply(Command::Seek(at))?);
-        player.finish_seek();
-    }
+    let changes = player.apply(command)?;
     Ok(changes.and(player.apply(Command::Pause)?))
 }
 
 /// Starts playback if the cluster is quiet, and pauses otherwise. This is for the start of a task, where the reader may
 /// want to prevent something that is under way.
 pub(super) fn play_if_quiet(player: &mut Player) -> Result<Changes, CommandError> {
-    player.apply(if player.is_quiet() {
+    player.apply(if !player.is_seeking() && player.is_quiet() {
         Command::Play
     } else {
         Command::Pause

@@ -30,18 +30,33 @@ impl Playthrough {
         player: &mut Player,
         has_time: &mut dyn FnMut() -> bool,
     ) -> Result<Changes, CommandError> {
-        // An ordering game or a puzzle is shown in place of the stage, so there is nothing to animate.
-        if self.active_game.is_some() || self.puzzle.is_some() {
+        let changes = if player.is_seeking() {
+            self.continue_seek(player, has_time)?
+        } else if self.active_game.is_some() || self.puzzle.is_some() {
+            // An ordering game or a puzzle is shown in place of the stage, so there is nothing to animate.
             return player.apply(Command::Pause);
-        }
-
-        let changes = if player.is_seeking() || !player.is_playing() {
-            // No time passes, but an unfinished seek continues.
-            player.advance_by(Span::ZERO, has_time)
-        } else {
+        } else if player.is_playing() {
             self.play_frame(elapsed_ms, reduces_motion, player, has_time)?
+        } else {
+            Changes::default()
         };
         Ok(changes.and(self.check_task(player)))
+    }
+
+    fn continue_seek(
+        &mut self,
+        player: &mut Player,
+        has_time: &mut dyn FnMut() -> bool,
+    ) -> Result<Changes, CommandError> {
+        // Frames give up on an overloaded run, but the author's is known to come to an end.
+        if player.is_overloaded() && !self.has_acted {
+            return self.finish_seek(player);
+        }
+        let changes = player.advance_by(Span::ZERO, has_time);
+        if player.is_seeking() {
+            return Ok(changes);
+        }
+        Ok(changes.and(self.arrive(player)?))
     }
 
     fn play_frame(

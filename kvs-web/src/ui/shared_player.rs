@@ -72,6 +72,11 @@ impl SharedPlayer {
         change(self.runs.borrow_mut().side_mut(self.side))
     }
 
+    /// Whether the player plays a scene.
+    pub fn has_scene(&self) -> bool {
+        self.guided(|run| run.playthrough().is_some())
+    }
+
     /// Bumps the revision so that panels render again.
     pub fn touch(&mut self) {
         self.revision += 1;

@@ -33,6 +33,60 @@ fn screen(reader: &SimulatedReader) -> String {
     )
 }
 
+/// Opens a scene twice. The second reader's player does only one step at once, and leaves the rest to later frames.
+fn quick_and_slow(text: &str) -> [SimulatedReader; 2] {
+    let mut readers = [open(text), open(text)];
+    readers[1].player.set_work_limit(1);
+    readers
+}
+
+#[test]
+fn seek_across_frames_ends_where_an_immediate_one_does() {
+    use SceneAction::{Again, Answer, Back, Next, Previous, ShowMe};
+    let visits = [
+        (STORY, vec![Next, Next, Next, Answer(0), Next, Previous, Previous, Back]),
+        (QUORUMS, vec![ShowMe, Next, Previous, Again, ShowMe, Next, Back]),
+    ];
+    for (text, actions) in visits {
+        let [mut quick, mut slow] = quick_and_slow(text);
+        let mut long_seeks = 0;
+        for action in actions {
+            quick.perform(action.clone()).unwrap();
+            slow.perform(action.clone()).unwrap();
+            long_seeks += usize::from(slow.player.is_seeking());
+
+            assert!(slow.watch(1_000, &mut |reader| !reader.player.is_seeking()).unwrap());
+
+            assert_eq!(screen(&slow), screen(&quick), "after {action:?}");
+            assert_eq!(slow.player.is_playing(), quick.player.is_playing(), "after {action:?}");
+            assert_eq!(slow.playthrough().success(), quick.playthrough().success());
+        }
+        assert!(long_seeks >= 3, "only {long_seeks} seeks took a frame");
+    }
+}
+
+#[test]
+fn action_during_a_seek_happens_at_its_destination() {
+    let setting = SceneAction::SetControl {
+        control: 0,
+        position: 1,
+    };
+    for action in [PUT, setting] {
+        let mut readers = quick_and_slow(QUORUMS);
+        for reader in &mut readers {
+            reader.perform(SceneAction::Again).unwrap();
+        }
+        assert!(readers[1].player.is_seeking());
+
+        for reader in &mut readers {
+            reader.perform(action.clone()).unwrap();
+            reader.player.finish_seek();
+        }
+
+        assert_eq!(screen(&readers[1]), screen(&readers[0]), "after {action:?}");
+    }
+}
+
 #[test]
 fn each_step_back_returns_to_the_stop_before() {
     let mut reader = open(STORY);

@@ -53,21 +53,23 @@ fn tap_on_a_poster_reaches_the_scene_once_that_has_loaded() {
 }
 
 #[test]
-fn scene_with_traffic_says_that_it_is_busy_before_it_shows_its_solution() {
+fn scene_with_traffic_shows_its_progress_on_the_way_to_its_solution() {
     let page = browse(NARROW);
     open_book(&page, "load.html");
     let scene = go_to_scene(&page, "budget");
     scene.wait_for("[data-testid=scene-show]:enabled");
+    scene.wait_for(".scene-panes:not(:has([data-testid=seek-progress]))");
     scene.eval(
-        "new MutationObserver(() => (window.wasBusy ||= find('[data-testid=scene-busy]') !== null))
-            .observe(element.shadowRoot, { childList: true, subtree: true })",
+        "new MutationObserver(() => (window.wasBusy ||= find('[data-testid=seek-progress]')?.checkVisibility({
+            visibilityProperty: true,
+        }))).observe(element.shadowRoot, { childList: true, subtree: true })",
     );
 
     scene.click("[data-testid=scene-show]");
 
     scene.wait_for_text("[data-testid=scene-head]", "The shop comes back");
     assert_eq!(page.script("return window.wasBusy"), true);
-    assert_eq!(scene.eval("find('[data-testid=scene-busy]') === null"), true);
+    assert_eq!(scene.eval("find('[data-testid=seek-progress]') === null"), true);
 }
 
 #[test]

@@ -29,7 +29,8 @@ impl Changes {
         playback: true,
         ..Self::NONE
     };
-    pub(super) const TIME: Self = Self {
+    /// The run is at another moment, and nothing else has changed.
+    pub const TIME: Self = Self {
         time: true,
         ..Self::NONE
     };

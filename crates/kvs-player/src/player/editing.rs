@@ -212,10 +212,10 @@ impl Player {
         let mut renamed = self.recording().clone();
         renamed.config.names.clone_from(&config.names);
         if renamed.config == config {
-            return Ok(self.open(renamed, self.now()));
+            return Ok(self.open(renamed, self.instant()));
         }
 
-        let (recording, time) = kvs_sim::edit::with_options(self.recording(), self.now(), &config);
+        let (recording, time) = kvs_sim::edit::with_options(self.recording(), self.instant(), &config);
         Ok(self.open(recording, time))
     }
 

@@ -211,7 +211,7 @@ impl Player {
                 Changes::TIME
             }
             Command::Seek(time) => {
-                self.seek(SeekTarget::Time(time.min(self.horizon() + SEEK_AHEAD_MAX)));
+                self.seek(SeekTarget::Time(time.min(self.seek_limit())));
                 Changes::TIME
             }
             Command::SetSpeed(speed) => {
@@ -280,6 +280,11 @@ impl Player {
     /// The latest instant simulated in this run.
     pub fn horizon(&self) -> Time {
         self.timeline.horizon()
+    }
+
+    /// The latest instant that [`Command::Seek`] goes to.
+    pub fn seek_limit(&self) -> Time {
+        self.horizon() + SEEK_AHEAD_MAX
     }
 
     /// The changes of leader up to the furthest step that was simulated, oldest first.

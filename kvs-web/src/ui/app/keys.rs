@@ -127,7 +127,7 @@ fn applies(action: KeyAction, app: &App) -> bool {
         | KeyAction::Isolate
         | KeyAction::Wall => true,
         // A scene has no time controls and no drawers.
-        _ => !app.has_scene(),
+        _ => !app.player.has_scene(),
     }
 }
 

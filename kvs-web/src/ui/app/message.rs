@@ -25,8 +25,6 @@ pub enum Msg {
     Command(Command),
     /// Pass a user's action or a worker's report on to the [`GuidedPlayer`](crate::model::guide::GuidedPlayer).
     Guide(GuideEvent),
-    /// The reader has been told that her action in a scene takes a while, so carry it out.
-    DoSlowAction,
     /// An animation frame has arrived, with this timestamp in milliseconds.
     Frame(f64),
     /// Select a node, link or message.

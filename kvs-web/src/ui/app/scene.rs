@@ -16,9 +16,8 @@ use yew::prelude::*;
 
 use super::panel_cache::PanelGroup;
 use super::scene_controls::SceneControls;
-use super::slow_action::SlowAction;
 use super::solved::solver_name;
-use super::{App, AppLocation, Msg, Parts, code, figures, panes, scene_people};
+use super::{App, AppLocation, Msg, Parts, code, figures, panes, scene_people, seek_status};
 use crate::model::front::FIRST_CHAPTER;
 use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::model::problem_report::ProblemReport;
@@ -163,7 +162,7 @@ impl<'a> SceneView<'a> {
                 if has_stage { { parts.stage.view(parts) } }
                 if has_figure { { figures::frame(parts) } }
                 if !has_listing { { code::viewer(parts) } }
-                if parts.has_slow_action { { SlowAction::note() } }
+                { seek_status::view(parts) }
             </div>
             <p class="sr-only" aria-live="polite" data-testid="scene-reply">{ self.latest_request() }</p>
             if !has_listing { { controls.settings_and_buttons() } }

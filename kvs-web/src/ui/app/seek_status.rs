@@ -1,4 +1,4 @@
-//! The note on the stage that shows the progress of a long seek, or says why the run doesn't go on.
+//! The note on the picture that shows the progress of a long seek, or says why the run doesn't go on.
 
 use gloo_timers::callback::Interval;
 use kvs_player::Player;
@@ -13,9 +13,11 @@ const OVERLOADED: &str = "This run has stopped, because it has more messages or 
                           back or start again, with less traffic or fewer servers.";
 
 pub(super) fn view(parts: &Parts<'_>) -> Html {
+    // A scene can't stop on its way, because its words and its goals are about the destination.
+    let on_stop = (!parts.player.has_scene()).then(|| parts.ctx.link().callback(|_| Msg::StopSeek));
     html! {
         if parts.player.read(Player::is_seeking) {
-            <SeekProgress player={parts.player.clone()} on_stop={parts.ctx.link().callback(|_| Msg::StopSeek)} />
+            <SeekProgress player={parts.player.clone()} {on_stop} />
         } else if parts.player.read(|player| player.is_overloaded() && !player.is_playing()) {
             <p class="travelling" role="status" data-testid="overloaded">{ OVERLOADED }</p>
         }
@@ -25,7 +27,7 @@ pub(super) fn view(parts: &Parts<'_>) -> Html {
 #[derive(Properties, PartialEq)]
 struct SeekProgressProps {
     player: SharedPlayer,
-    on_stop: Callback<MouseEvent>,
+    on_stop: Option<Callback<MouseEvent>>,
 }
 
 /// Has a timer of its own, because the app doesn't render during a seek.
@@ -43,7 +45,9 @@ fn SeekProgress(props: &SeekProgressProps) -> Html {
         <p class="travelling">
             <span role="status">{ format!("Going to {destination}… ") }</span>
             <span data-testid="seek-progress">{ format!("Now at {}. ", clock(props.player.read(Player::now))) }</span>
-            <button data-testid="stop-seek" onclick={&props.on_stop}>{ "Stop" }</button>
+            if let Some(onclick) = &props.on_stop {
+                <button data-testid="stop-seek" {onclick}>{ "Stop" }</button>
+            }
         </p>
     }
 }

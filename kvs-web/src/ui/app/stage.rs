@@ -5,7 +5,7 @@
 use std::ops::{Index, IndexMut};
 
 use kvs_draw::Selection;
-use kvs_draw::stage::{Intent, Interaction, Point, Stage, StagePart};
+use kvs_draw::stage::{Intent, Interaction, Placement, Point, Stage, StagePart};
 use kvs_player::Player;
 use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
@@ -21,9 +21,13 @@ use crate::model::guide::GuidedPlayer;
 use crate::model::keymap::KeyAction;
 use crate::ui::canvas::DomCanvas;
 use crate::ui::focus::focus_on;
+use crate::ui::frame::elapsed_ms;
 use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of};
 use crate::ui::panels::popover::{Popover, PopoverAnchor};
 use crate::ui::pointer::position_in;
+
+/// The length of a [`Period::Tick`].
+const TICK_MS: f64 = 100.0;
 
 /// The stage of each side. Without a comparison, only the first is shown.
 #[derive(Default)]
@@ -87,26 +91,38 @@ pub(super) struct StageCanvas {
     /// Whether the menu of the selected part is open.
     is_menu_open: bool,
     pointer: Pointer,
-    /// The moment that the cards show, if they were last painted during a round.
-    backdrop: Option<Backdrop>,
+    /// The moment that the cards show, and their places.
+    backdrop: Option<(Backdrop, Placement)>,
 }
 
 /// The state that the cards were drawn for. While it stays the same, only messages move.
 #[derive(Clone, Copy, PartialEq)]
 struct Backdrop {
     steps: u64,
-    round: usize,
+    period: Period,
     size: (f64, f64),
 }
 
+/// A stretch of time in which the cards stay as they are, unless the run takes a step.
+#[derive(Clone, Copy, PartialEq)]
+enum Period {
+    Round(usize),
+    /// Outside of rounds, glows end and timers run down. That is slow, so the cards only follow at each tick.
+    Tick(f64),
+}
+
 impl Backdrop {
-    /// Returns `None` if no round plays, or if it has a stopwatch that runs.
+    /// Returns `None` if more than messages move: a stopwatch, or the stacks of a run by hand.
     fn of(player: &Player, size: (f64, f64)) -> Option<Self> {
-        let followed = player.retimed()?;
-        let is_still = followed.round().is_some() && followed.timeout().is_none();
-        is_still.then(|| Self {
+        let period = match player.retimed() {
+            Some(followed) if followed.timeout().is_some() => return None,
+            Some(followed) if followed.round().is_some() => Period::Round(followed.round_index),
+            _ if player.sim().is_by_hand() => return None,
+            _ => Period::Tick((elapsed_ms() / TICK_MS).floor()),
+        };
+        Some(Self {
             steps: player.progress(),
-            round: followed.round_index,
+            period,
             size,
         })
     }
@@ -270,20 +286,21 @@ impl StageCanvas {
         self.interaction.anomaly = run.explanation().and_then(|explanation| explanation.highlight.clone());
         self.backdrop = None;
         self.canvas.paint(|width, height| {
-            self.backdrop = Backdrop::of(&run.player, (width, height));
-            Stage::new(&run.player, &run.stage_options(), width, height).draw(&self.interaction)
+            let options = run.stage_options();
+            let stage = Stage::new(&run.player, &options, width, height);
+            self.backdrop = Backdrop::of(&run.player, (width, height)).map(|backdrop| (backdrop, stage.placement()));
+            stage.draw(&self.interaction)
         })
     }
 
     /// Like [`paint`](Self::paint), but keeps the cards if only messages have moved, which is several times faster.
     fn animate(&mut self, run: &GuidedPlayer) -> Result<(), JsValue> {
         let is_current = |backdrop: &Backdrop| Backdrop::of(&run.player, backdrop.size) == Some(*backdrop);
-        let Some(backdrop) = self.backdrop.filter(is_current) else {
+        let Some((_, placement)) = self.backdrop.as_ref().filter(|(backdrop, _)| is_current(backdrop)) else {
             return self.paint(run);
         };
-        let (width, height) = backdrop.size;
         let options = run.stage_options();
-        let stage = Stage::new(&run.player, &options, width, height);
+        let stage = Stage::with_placement(&run.player, &options, placement);
         self.canvas.paint_layers(stage.draw_messages(&self.interaction))
     }
 
@@ -301,7 +318,8 @@ impl StageCanvas {
                 if is_picking && !is_zoo && !parts.is_comparison() {
                     <div class="stage-tools">{ self.wall_button(parts) }<p>{ self.picking_hint() }</p></div>
                 }
-                { seek_status::view(parts) }
+                // A scene shows this above whichever of its pictures is in front.
+                if !parts.player.has_scene() { { seek_status::view(parts) } }
                 if self.is_menu_open { { self.menu(parts) } }
             </div>
         }

@@ -15,6 +15,8 @@ export class Scene {
     element.scrollIntoView({ behavior: "instant", block: "start" });
     scrollBy({ top: -barHeight(), behavior: "instant" });
     const content = "[data-node], .figure, [data-point], [data-testid=replica], kvs-listing, .ending";
+    await observed();
+    await scene.arrive();
     while (!scene.find(content)) await rendered();
     await observed();
     return scene;
@@ -30,7 +32,14 @@ export class Scene {
     const button = this.find(`[data-testid=scene-${name}]:enabled`);
     button?.click();
     await rendered();
+    await this.arrive();
     return button !== null;
+  }
+
+  /** Gives a long seek the frames that it needs. */
+  async arrive() {
+    const isThere = () => !this.find("[data-testid=seek-progress]");
+    while (!isThere()) await watch(PATIENCE_MS, isThere, 1);
   }
 
   /** Goes to the end of the passages that play. */
