@@ -6,6 +6,7 @@
 use kvs_draw::hidden::hides_message;
 use kvs_explain::rounds::Flight;
 use kvs_player::{Following, Player};
+use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
 use super::{Pane, Playthrough};
@@ -16,7 +17,8 @@ impl Playthrough {
     pub(super) fn following(&self) -> Following {
         if self.scene.header.shows_path {
             Following::Rounds
-        } else if self.puzzle.is_some() {
+        } else if self.puzzle.is_some() || self.scene.header.figure == Some(Figure::Load) {
+            // Under load, no single request stands out, and looking ahead for one would take several frames.
             Following::Nothing
         } else {
             Following::Cards

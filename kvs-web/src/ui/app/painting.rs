@@ -6,7 +6,7 @@ use yew::Context;
 
 use super::changes::report_changes;
 use super::panel_cache::PanelGroup;
-use super::{App, AppLocation, Msg};
+use super::{App, AppLocation, Msg, scene};
 use crate::model::compare::{Runs, Side};
 use crate::model::front;
 
@@ -54,7 +54,9 @@ impl App {
             } else {
                 self.show_figure();
             }
-            if let Err(error) = self.player.runs(|runs| self.stages.animate(runs)) {
+            if !self.player.guided(|run| scene::hides_stage(run, self.pane))
+                && let Err(error) = self.player.runs(|runs| self.stages.animate(runs))
+            {
                 self.show_paint_error(&error);
             }
             report_changes(ctx, changes);

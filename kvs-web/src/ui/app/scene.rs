@@ -36,6 +36,14 @@ pub(super) fn view(parts: &Parts<'_>, pane: Option<Pane>) -> Html {
     })
 }
 
+/// Whether a scene shows another of its panes in place of the stage. `chosen` is the reader's choice of pane.
+pub(super) fn hides_stage(run: &GuidedPlayer, chosen: Option<Pane>) -> bool {
+    run.playthrough().is_some_and(|playthrough| {
+        let panes = playthrough.panes(run.display.figure, run.display.shows_code);
+        playthrough.scene().header.listing.is_none() && playthrough.front_pane(&panes, chosen) != Pane::Stage
+    })
+}
+
 /// The state that the methods for rendering a scene share. It lives for one render.
 struct SceneView<'a> {
     parts: &'a Parts<'a>,

@@ -4,6 +4,8 @@
 //! which `{title}` and `{body}` are replaced with the texts of the report.
 
 use js_sys::encode_uri_component;
+use wasm_bindgen::JsCast;
+use web_sys::Element;
 use yew::prelude::*;
 
 use crate::model::problem_report::ProblemReport;
@@ -32,9 +34,7 @@ pub fn open(report: &ProblemReport) -> bool {
 }
 
 fn url_template() -> Option<String> {
-    let tag = web_sys::window()?
-        .document()?
-        .query_selector("meta[name=kvs-zoo-report]")
-        .ok()??;
-    tag.get_attribute("content")
+    // Unlike a selector, this doesn't search a long chapter again in each render.
+    let tags = web_sys::window()?.document()?.get_elements_by_name("kvs-zoo-report");
+    tags.item(0)?.dyn_ref::<Element>()?.get_attribute("content")
 }
