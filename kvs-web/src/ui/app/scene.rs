@@ -167,10 +167,10 @@ impl<'a> SceneView<'a> {
         let picture = html! { <>
             if front == "figure" { { scene_people::row(self.ctx, self.run) } }
             <div class="scene-panes" data-front={front} data-size={<&str>::from(scene.picture_size())}>
+                { seek_status::view(parts) }
                 if has_stage { { parts.stage.view(parts) } }
                 if has_figure { { figures::frame(parts) } }
                 if !has_listing { { code::viewer(parts) } }
-                { seek_status::view(parts) }
             </div>
             <p class="sr-only" aria-live="polite" data-testid="scene-reply">{ self.latest_request() }</p>
             if !has_listing { { controls.settings_and_buttons() } }
