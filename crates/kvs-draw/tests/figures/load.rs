@@ -53,6 +53,23 @@ fn summary_agrees_with_the_history_of_the_run() {
 }
 
 #[test]
+fn late_replies_do_not_count_for_the_next_phase() {
+    // The first phase leaves work for ten seconds.
+    let player = run("
+        zoo local request-time=10ms retries=0 retry-after=30s
+        open-traffic 600/s keys 10 reads 100%
+        run 2s
+        open-traffic 50/s keys 10 reads 100%
+        run 3.001s
+    ");
+
+    let drawing = draw_large(Figure::Load, &player);
+
+    let labels = all_texts(&drawing);
+    assert!(labels.contains(&"0% answered overall"), "{labels:?}");
+}
+
+#[test]
 fn summary_counts_the_replies_to_a_burst() {
     let player = run("
         zoo local request-time=10ms retries=0 retry-after=1s

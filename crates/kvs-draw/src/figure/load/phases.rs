@@ -6,7 +6,7 @@
 use kvs_player::{LoadSample, SAMPLE_INTERVAL_US};
 use kvs_sim::Input;
 
-use super::{LoadFigure, rate, rounded};
+use super::{LoadFigure, rounded};
 use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE, spot};
 use crate::figure::look::{BAD, GOOD, MUTED, PLAIN, RULE, STROKE, STRONG};
@@ -18,8 +18,6 @@ use crate::geometry::point;
 const HEALTHY_PERCENT: u64 = 85;
 /// The minimum number of requests that a phase needs to get a heading, if clients aren't sending at a fixed rate.
 const BURST_REQUESTS_MIN: u64 = 100;
-/// Stands in for a rate of zero, to avoid dividing by it.
-const RATE_MIN: f64 = 0.001;
 
 const TRAFFIC_LINE_Y: f64 = 10.0;
 const LATENCY_LINE_Y: f64 = TRAFFIC_LINE_Y + LINE;
@@ -135,7 +133,7 @@ impl LoadPhase<'_> {
             );
         }
 
-        let percent = self.answered_percent();
+        let percent = self.answered_percent(run);
         let look = if percent >= HEALTHY_PERCENT { GOOD } else { STRONG + BAD };
         let word = if has_details { "answered overall" } else { "ok" };
         canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
@@ -180,9 +178,23 @@ impl LoadPhase<'_> {
         total_us.checked_div(replies)
     }
 
-    fn answered_percent(&self) -> u64 {
-        let answered = rate(self.samples, |sample| sample.requests.answered);
-        let called = rate(self.samples, |sample| sample.requests.called);
-        rounded(100.0 * answered / called.max(RATE_MIN)).min(100) as u64
+    fn answered_percent(&self, run: RunView<'_>) -> u64 {
+        let called = self.last.requests.called - self.first.requests.called;
+        // Once the requests are forgotten, the replies in the phase stand in for the replies to them.
+        let answered = self
+            .successes(run)
+            .unwrap_or(self.last.requests.answered - self.first.requests.answered);
+        rounded(100.0 * answered as f64 / called.max(1) as f64).min(100) as u64
+    }
+
+    /// Counts the phase's requests that have succeeded so far. Returns `None` if the history has dropped some of them.
+    fn successes(&self, run: RunView<'_>) -> Option<u64> {
+        let mut successes = 0;
+        for number in self.first.requests.called..self.last.requests.called {
+            let operation = run.player.history().operation(usize::try_from(number).ok()?)?;
+            let ended = operation.ended.as_ref().filter(|ended| ended.at <= run.world.now());
+            successes += u64::from(ended.is_some_and(|ended| ended.outcome.is_success()));
+        }
+        Some(successes)
     }
 }

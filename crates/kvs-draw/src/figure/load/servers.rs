@@ -84,10 +84,11 @@ impl<'a> QueueRow<'a> {
             self.label_phase(canvas, phase);
         }
 
-        let busy = busy_percent(self.figure.recent_samples(), self.node);
-        canvas.describe(&format!(
-            "{name} is busy {busy}% of the time, and {waiting} messages wait"
-        ));
+        // A server that times its work with timers of its own is never busy for the simulator.
+        canvas.describe(&match busy_percent(self.figure.recent_samples(), self.node) {
+            0 => format!("{waiting} messages wait at {name}"),
+            busy => format!("{name} is busy {busy}% of the time, and {waiting} messages wait"),
+        });
     }
 
     fn draw_fault(&self, canvas: &mut Canvas, fault: &FaultSpan<'_>) {
