@@ -3,7 +3,7 @@
 //! Most explanations contrast what happened with what the task asks for, as in "Alice got no answer, but the goal is a
 //! confirmation."
 
-use kvs_player::Player;
+use kvs_player::{Player, is_open_traffic};
 use kvs_process::model::{DisplayValues, KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
@@ -80,8 +80,14 @@ fn last_request_shortfall(
     task_start: Time,
     player: &Player,
 ) -> Option<Shortfall> {
-    let name = player.names().name(client);
-    let (op, outcome) = match player.last_operation_of(client).map(|last| (last.op(), &last.ended)) {
+    let last = player.last_operation_of(client);
+    // A client also sends the requests of a crowd, which her card doesn't show.
+    let name = if last.is_some_and(|last| is_open_traffic(last.id)) {
+        "The latest customer"
+    } else {
+        player.names().name(client)
+    };
+    let (op, outcome) = match last.map(|last| (last.op(), &last.ended)) {
         Some((op, Some(ended))) if ended.at > task_start => (op, &ended.outcome),
         Some((_, None)) => return Some(Shortfall::new(format!("{name} is waiting for a reply"))),
         _ => return Some(Shortfall::new(format!("{name} hasn't sent a request"))),
