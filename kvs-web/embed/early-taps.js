@@ -4,7 +4,7 @@
 // The poster names each part that can be tapped by the label of its live counterpart: see kvs-lesson/src/poster. A
 // label describes the state of its part, too, so a tap is only repeated where it still means the same.
 
-/** The most frames to wait for a part of the live scene. Its picture can take a few. */
+/** The most frames to wait for a part of the live scene, once it has reached its first moment. */
 const FRAMES_MAX = 60;
 
 export class EarlyTaps {
@@ -41,10 +41,12 @@ export class EarlyTaps {
  * @param {string} label
  */
 async function findPart(root, label) {
-  for (let frame = 0; frame < FRAMES_MAX; frame++) {
+  let frames = 0;
+  while (frames < FRAMES_MAX) {
     await new Promise(requestAnimationFrame);
     const part = root.querySelector(`svg [aria-label="${CSS.escape(label)}"]`);
     if (part) return part;
+    if (!root.querySelector("[data-testid=seek-progress]")) frames += 1;
   }
   return null;
 }

@@ -103,7 +103,12 @@ fn first_picture(scene: &Rc<Scene>) -> String {
             (_, Some(figure)) if scene.header.hides_stage() => draw_figure(figure, player, options, width),
             _ => {
                 let height = stage_height(scene.picture_size(), width);
-                image_for_taps(Stage::new(player, &options, width.into(), height.into()).draw(&Interaction::default()))
+                let stage = Stage::new(player, &options, width.into(), height.into()).draw(&Interaction::default());
+                if options.is_locked {
+                    image(stage)
+                } else {
+                    image_for_taps(stage)
+                }
             }
         }
     })
