@@ -109,14 +109,16 @@ impl Playthrough {
                 let changes = player.apply(command)?;
                 Ok(changes.and(self.check_task(player)))
             }
+            // An input in the middle of a seek would discard the rest of the run.
+            Command::Inputs(inputs) if !self.is_locked() && player.is_seeking() => {
+                self.early_actions.push(inputs);
+                Ok(Changes::default())
+            }
             Command::Inputs(_) | Command::Continue(..) | Command::SetOption { .. } if !self.is_locked() => {
-                let mut changes = Changes::default();
                 if !matches!(command, Command::SetOption { .. }) {
-                    // An input in the middle of a seek would discard the rest of the run.
-                    changes = self.finish_seek(player)?;
                     self.follow_reader(player);
                 }
-                changes = changes.and(player.apply(command)?);
+                let changes = player.apply(command)?;
                 self.record_action(changes);
                 Ok(changes.and(player.apply(Command::Play)?))
             }
@@ -127,6 +129,10 @@ impl Playthrough {
     /// Updates the playthrough after other code has changed the player without going through [`Self::apply`]. If the
     /// run now differs from the author's, the change counts as the reader's action, and the reader gets control.
     pub fn sync_with_player(&mut self, changes: Changes, player: &Player) {
+        if changes.time {
+            self.early_actions.clear();
+        }
+
         // The player is still on the author's run if it has the recording of this passage or of the previous one. It
         // has the previous one while a question or a task waits for the reader.
         let passages = &self.current_part().passages[self.passage - 1..=self.passage];

@@ -71,6 +71,9 @@ impl Playthrough {
 
     /// Executes statements at the moment that the scene shows, or is on its way to.
     fn execute(&mut self, statements: &[Statement], player: &mut Player) -> Result<Changes, CommandError> {
+        if let Some(input) = only_input(statements) {
+            return self.apply(Command::input(input), player);
+        }
         let changes = self.finish_seek(player)?;
         let command = to_command(statements, player)?;
         Ok(changes.and(self.apply(command, player)?))
@@ -100,29 +103,31 @@ impl Playthrough {
     }
 }
 
-/// Returns the command that executes `statements`, starting at the player's current time.
-fn to_command(statements: &[Statement], player: &Player) -> Result<Command, CommandError> {
+/// Returns the input of a single statement that means the same in any state of the run.
+fn only_input(statements: &[Statement]) -> Option<Input> {
     match statements {
-        [Statement::Act(input)] => Ok(Command::input(input.clone())),
-        [Statement::Call { client, call, .. }] => Ok(Command::input(Input::Call {
+        [Statement::Act(input)] => Some(input.clone()),
+        [Statement::Call { client, call, .. }] => Some(Input::Call {
             client: *client,
             call: call.clone(),
-        })),
-        // For anything else, the inputs to apply depend on the state of the run, so `parse_command` has to replay the
-        // run to find them.
-        _ => {
-            let lines: Vec<String> = statements
-                .iter()
-                .map(|statement| statement.text(player.names()))
-                .collect();
-            let command = statements::parse_command(player, &lines.join("\n"))
-                .map_err(|error| CommandError::Statements(error.to_string()))?;
-            match command {
-                // Stay at the current time, so that the reader can watch the statements play.
-                Command::Continue(recording, _) => Ok(Command::Continue(recording, player.now())),
-                _ => Ok(Command::Play),
-            }
-        }
+        }),
+        _ => None,
+    }
+}
+
+/// Returns the command that executes `statements`, starting at the player's current time. Their inputs depend on the
+/// state of the run, so this replays the run to find them.
+fn to_command(statements: &[Statement], player: &Player) -> Result<Command, CommandError> {
+    let lines: Vec<String> = statements
+        .iter()
+        .map(|statement| statement.text(player.names()))
+        .collect();
+    let command = statements::parse_command(player, &lines.join("\n"))
+        .map_err(|error| CommandError::Statements(error.to_string()))?;
+    match command {
+        // Stay at the current time, so that the reader can watch the statements play.
+        Command::Continue(recording, _) => Ok(Command::Continue(recording, player.now())),
+        _ => Ok(Command::Play),
     }
 }
 

@@ -40,6 +40,7 @@ pub use experiment::{ExperimentAction, RuleExperiment, SearchState};
 pub use goals::GoalChecker;
 use kvs_player::order::OrderGame;
 use kvs_search::moves::Move;
+use kvs_sim::Input;
 pub use panes::Pane;
 pub(crate) use texts::foreseeable_texts;
 pub use texts::{TextAbove, TextBelow};
@@ -75,6 +76,8 @@ pub struct Playthrough {
     has_played_on: bool,
     /// The positions to which the reader has moved sliders, indexed like the header's controls.
     slider_positions: Vec<Option<usize>>,
+    /// The reader's actions during the current seek, which take effect at its destination.
+    early_actions: Vec<Vec<Input>>,
     goal_checker: GoalChecker,
     /// Whether the run has been replaced, for example after a setting changed, so that a success may no longer hold.
     must_recheck_goals: bool,
@@ -163,6 +166,7 @@ impl Playthrough {
             has_acted: false,
             has_played_on: false,
             slider_positions: vec![None; scene.header.controls.len()],
+            early_actions: Vec::new(),
             goal_checker: GoalChecker::default(),
             must_recheck_goals: false,
             experiment: RuleExperiment::new(&scene),

@@ -7,6 +7,8 @@
 //! The way to a passage can be longer than the player's [work limit](Player::set_work_limit). Later frames then
 //! continue the seek, and whatever depends on the state of the run waits for `Playthrough::arrive`.
 
+use std::mem;
+
 use kvs_player::{Changes, Command, CommandError, Following, Player};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
@@ -58,11 +60,15 @@ impl Playthrough {
 
     /// Does what had to wait for the end of a long seek.
     pub(super) fn arrive(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
-        match self.state {
-            PassageState::Playing if player.now() >= self.current_passage().to => self.end_passage(player),
-            PassageState::ReadersTurn if !self.has_acted && self.puzzle.is_none() => play_if_quiet(player),
-            _ => Ok(Changes::PLAYBACK),
+        let mut changes = match self.state {
+            PassageState::Playing if player.now() >= self.current_passage().to => self.end_passage(player)?,
+            PassageState::ReadersTurn if !self.has_acted && self.puzzle.is_none() => play_if_quiet(player)?,
+            _ => Changes::PLAYBACK,
+        };
+        for inputs in mem::take(&mut self.early_actions) {
+            changes = changes.and(self.apply(Command::Inputs(inputs), player)?);
         }
+        Ok(changes)
     }
 
     /// Whether [`SceneAction::Previous`](super::SceneAction::Previous) leads anywhere.

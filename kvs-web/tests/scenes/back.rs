@@ -80,8 +80,11 @@ fn action_during_a_seek_happens_at_its_destination() {
 
         for reader in &mut readers {
             reader.perform(action.clone()).unwrap();
-            reader.player.finish_seek();
         }
+        assert!(readers[1].player.is_seeking(), "{action:?} has waited for the seek");
+        readers[1]
+            .watch(1_000, &mut |reader| !reader.player.is_seeking())
+            .unwrap();
 
         assert_eq!(screen(&readers[1]), screen(&readers[0]), "after {action:?}");
     }
