@@ -59,17 +59,17 @@ fn scene_with_traffic_shows_its_progress_on_the_way_to_its_solution() {
     let scene = go_to_scene(&page, "budget");
     scene.wait_for("[data-testid=scene-show]:enabled");
     scene.wait_for(".scene-panes:not(:has([data-testid=seek-progress]))");
+    // The stage is behind the figure, so the note mustn't be a part of it.
     scene.eval(
-        "new MutationObserver(() => (window.wasBusy ||= find('[data-testid=seek-progress]')?.checkVisibility({
-            visibilityProperty: true,
-        }))).observe(element.shadowRoot, { childList: true, subtree: true })",
+        "new MutationObserver(() => (window.wasBusy ||= find('[data-testid=seek-progress]:not(.stage *)') !== null))
+            .observe(element.shadowRoot, { childList: true, subtree: true })",
     );
 
     scene.click("[data-testid=scene-show]");
 
+    page.wait_until("the scene has shown its progress", "return window.wasBusy === true");
+    scene.wait_until_gone("[data-testid=seek-progress]");
     scene.wait_for_text("[data-testid=scene-head]", "The shop comes back");
-    assert_eq!(page.script("return window.wasBusy"), true);
-    assert_eq!(scene.eval("find('[data-testid=seek-progress]') === null"), true);
 }
 
 #[test]
