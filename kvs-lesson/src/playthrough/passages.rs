@@ -49,7 +49,7 @@ impl Playthrough {
     }
 
     /// Takes the player to where the scene has sent it, however long that takes.
-    pub(super) fn finish_seek(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
+    pub fn finish_seek(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
         let mut changes = Changes::default();
         while player.is_seeking() {
             player.finish_seek();
@@ -61,6 +61,7 @@ impl Playthrough {
     /// Does what had to wait for the end of a long seek.
     pub(super) fn arrive(&mut self, player: &mut Player) -> Result<Changes, CommandError> {
         let mut changes = match self.state {
+            _ if !self.has_begun => Changes::default(),
             PassageState::Playing if player.now() >= self.current_passage().to => self.end_passage(player)?,
             PassageState::ReadersTurn if !self.has_acted && self.puzzle.is_none() => play_if_quiet(player)?,
             _ => Changes::PLAYBACK,

@@ -344,6 +344,9 @@ impl Run {
             return Ok(());
         }
         self.change(|runs| {
+            if let Some((playthrough, player)) = runs.side_mut(Side::First).scene_mut() {
+                let _part_of_the_new_run = playthrough.finish_seek(player)?;
+            }
             runs.finish_seek();
             Ok(Changes::RUN)
         })
