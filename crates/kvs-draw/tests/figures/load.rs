@@ -8,6 +8,7 @@ use kvs_process::store::Figure;
 use super::{all_texts, draw_large, draw_medium, number_in};
 use crate::drawing::{attribute, parts};
 use crate::runs::{played, run, saved};
+use crate::support::parse_schedule;
 
 fn request_count(player: &Player) -> usize {
     player.history().latest(player.now()).count()
@@ -67,6 +68,28 @@ fn late_replies_do_not_count_for_the_next_phase() {
 
     let labels = all_texts(&drawing);
     assert!(labels.contains(&"0% answered overall"), "{labels:?}");
+}
+
+#[test]
+fn summary_covers_requests_that_the_player_has_forgotten() {
+    let schedule = "
+        zoo local request-time=5ms
+        open-traffic 600/s keys 10 reads 100%
+        run 2s
+        open-traffic 100/s keys 10 reads 100%
+        run 30.001s
+    ";
+    let player = run(schedule);
+    assert!(player.history().whole().is_none());
+    let history = parse_schedule(schedule).unwrap().run(&mut ()).history;
+    let mut later = history.operations().to_vec();
+    later.retain(|operation| (2_000_000..32_000_000).contains(&operation.called.as_us()));
+    let answered = later.iter().filter(|operation| operation.is_answered()).count();
+
+    let drawing = draw_large(Figure::Load, &player);
+
+    let percent = (100.0 * answered as f64 / later.len() as f64).round();
+    assert_eq!(number_in(&drawing, "#% answered overall"), percent);
 }
 
 #[test]

@@ -14,6 +14,7 @@
 mod anomalies;
 mod by_hand;
 mod changes;
+mod cohorts;
 mod editing;
 mod fingerprint;
 mod follow;
@@ -48,6 +49,7 @@ use self::anomalies::{ClaimCheck, DismissedViolation};
 pub use self::anomalies::{Criterion, ViolationStop, violations};
 pub use self::by_hand::Position;
 pub use self::changes::Changes;
+pub use self::cohorts::{COHORTS_MAX, Cohort};
 use self::editing::{RecordingTail, ReplacedRun, UndoStacks};
 pub use self::fingerprint::Fingerprint;
 use self::follow::{Arrival, Follower};
@@ -295,6 +297,11 @@ impl Player {
     /// Samples of the load on the store so far, two per simulated second, oldest first.
     pub fn load_samples(&self) -> &[LoadSample] {
         self.timeline.stats().load_samples(self.progress())
+    }
+
+    /// Returns what has become of the requests that clients made between two of the latest [`COHORTS_MAX`] samples.
+    pub fn cohort_between(&self, first: &LoadSample, last: &LoadSample) -> Cohort {
+        self.timeline.cohorts().between(first.time..last.time)
     }
 
     /// The states that the servers have recently gone through, oldest first. If the run was rewound, this includes

@@ -11,6 +11,7 @@ use kvs_sim::check::LiveCheck;
 use kvs_sim::world::{Moment, Observer};
 use kvs_sim::{Input, Recording, Refusal, Replay, WorkMeter};
 
+use super::cohorts::Cohorts;
 use super::fingerprint::Fingerprint;
 use super::stats::RequestCounts;
 use super::window::TraceWindow;
@@ -38,6 +39,7 @@ pub(super) struct Totals {
     /// The number of operations that clients have called.
     pub(super) operations: usize,
     pub(super) requests: RequestCounts,
+    pub(super) cohorts: Cohorts,
     pub(super) fingerprint: Fingerprint,
     last_input: Time,
 }
@@ -50,6 +52,7 @@ impl ReplayState {
             entries: 0,
             operations: 0,
             requests: RequestCounts::default(),
+            cohorts: Cohorts::default(),
             fingerprint: Fingerprint::default(),
             last_input: Time::ZERO,
         };
@@ -170,6 +173,7 @@ impl Observer for ReplayObserver<'_> {
             self.totals.operations += 1;
         }
         self.totals.requests.on_event(now, event);
+        self.totals.cohorts.on_event(now, event);
         self.totals.fingerprint.on_event(now, event);
         self.totals.check.on_event(now, event);
         if let Some(window) = &mut self.window {

@@ -54,11 +54,10 @@ impl RunStats {
 
     /// Samples the load if this is the first step of a new sampling interval.
     pub(super) fn sample_if_due(&mut self, step: u64, world: &World, requests: &RequestCounts) {
-        let interval_of = |time: Time| time.as_us() / SAMPLE_INTERVAL_US;
         let is_due = self
             .samples
             .last()
-            .is_none_or(|last| interval_of(last.time) < interval_of(world.now()));
+            .is_none_or(|last| sampling_interval_of(last.time) < sampling_interval_of(world.now()));
         if !is_due {
             return;
         }
@@ -116,6 +115,11 @@ impl RunStats {
     pub(super) fn load_samples(&self, up_to_step: u64) -> &[LoadSample] {
         &self.samples[..self.samples.partition_point(|sample| sample.step <= up_to_step)]
     }
+}
+
+/// Returns the number of the sampling interval in which `time` lies.
+pub(super) fn sampling_interval_of(time: Time) -> u64 {
+    time.as_us() / SAMPLE_INTERVAL_US
 }
 
 fn push_bounded<T>(list: &mut Vec<T>, item: T) {

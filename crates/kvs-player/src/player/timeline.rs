@@ -12,6 +12,7 @@ use kvs_sim::check::Anomaly;
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, RecentHistory, Recording, Refusal, Replay, Sim, TraceEntry, TraceEvent};
 
+use super::cohorts::Cohorts;
 use super::fingerprint::Fingerprint;
 use super::keyframes::Keyframes;
 use super::replay_state::ReplayState;
@@ -113,6 +114,10 @@ impl Timeline {
 
     pub(super) fn stats(&self) -> &RunStats {
         &self.stats
+    }
+
+    pub(super) fn cohorts(&self) -> &Cohorts {
+        &self.current.totals.cohorts
     }
 
     /// Returns the states that the servers go through around the current moment, replaying part of the run if they

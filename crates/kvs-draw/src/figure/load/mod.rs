@@ -14,7 +14,7 @@ mod phases;
 mod rates;
 mod servers;
 
-use kvs_player::LoadSample;
+use kvs_player::{COHORTS_MAX, LoadSample, queue_length};
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
 
@@ -31,7 +31,7 @@ use crate::geometry::{Point, point};
 /// The number of samples that span one second, counting both ends.
 const SAMPLES_SPANNING_SECOND: usize = 3;
 /// The maximum number of samples shown, which cover about a minute.
-const SAMPLES_MAX: usize = 120;
+const SAMPLES_MAX: usize = COHORTS_MAX;
 /// The number of samples over which the current load is averaged. They span three seconds.
 const RECENT_SAMPLES: usize = 7;
 /// The time axis covers at least this much, even if the run is shorter.
@@ -90,7 +90,7 @@ struct LoadFigure<'a> {
     /// The server of each row.
     servers: Vec<NodeId>,
     leader: Option<NodeId>,
-    /// The longest queue of any server in any of the samples. It sets the scale of all rows.
+    /// The longest queue of any server in any of the samples, or now. It sets the scale of all rows.
     longest_queue: usize,
     left: f64,
     right: f64,
@@ -133,6 +133,8 @@ impl<'a> LoadFigure<'a> {
             .iter()
             .flat_map(|sample| &sample.servers)
             .map(|server| server.queue);
+        let current_queues = servers.iter().map(|server| queue_length(run.world, *server));
+        let longest_queue = queues.chain(current_queues).max().unwrap_or(0);
         Some(Self {
             run,
             samples,
@@ -141,7 +143,7 @@ impl<'a> LoadFigure<'a> {
             phases: split_into_phases(run, samples),
             servers,
             leader,
-            longest_queue: queues.max().unwrap_or(0),
+            longest_queue,
             left,
             right: canvas.width - right_margin,
             chart_bottom,

@@ -3,7 +3,7 @@
 //! A new phase begins when a server crashes, restarts or changes its speed, or when the *open traffic* changes: the
 //! stream of requests that clients send at a fixed rate, whether or not they get replies. All lengths are in pixels.
 
-use kvs_player::{LoadSample, SAMPLE_INTERVAL_US};
+use kvs_player::{Cohort, LoadSample, SAMPLE_INTERVAL_US};
 use kvs_sim::Input;
 
 use super::{LoadFigure, rounded};
@@ -35,6 +35,8 @@ pub(super) struct LoadPhase<'a> {
     pub(super) first: &'a LoadSample,
     pub(super) last: &'a LoadSample,
     traffic: Option<PhaseTraffic>,
+    /// The requests that were made during this phase, whenever their replies came.
+    requests: Cohort,
 }
 
 #[derive(Clone, Copy)]
@@ -55,6 +57,7 @@ pub(super) fn split_into_phases<'a>(run: RunView<'_>, samples: &'a [LoadSample])
                 first,
                 last,
                 traffic,
+                requests: run.player.cohort_between(first, last),
             });
         }
     };
@@ -104,12 +107,12 @@ impl LoadPhase<'_> {
 
         let center_x = (left + right) / 2.0;
         match self.traffic {
-            Some(traffic) => self.draw_traffic_heading(canvas, figure.run, traffic, center_x, right - left),
+            Some(traffic) => self.draw_traffic_heading(canvas, traffic, center_x, right - left),
             None => self.draw_burst_heading(canvas, center_x),
         }
     }
 
-    fn draw_traffic_heading(&self, canvas: &mut Canvas, run: RunView<'_>, traffic: PhaseTraffic, x: f64, width: f64) {
+    fn draw_traffic_heading(&self, canvas: &mut Canvas, traffic: PhaseTraffic, x: f64, width: f64) {
         let PhaseTraffic { rate, popular_percent } = traffic;
         let first_line = [spot(x, TRAFFIC_LINE_Y, MIDDLE)];
         if popular_percent > 0 {
@@ -125,7 +128,7 @@ impl LoadPhase<'_> {
         }
 
         let has_details = width > DETAILS_WIDTH;
-        if has_details && let Some(latency_us) = self.mean_latency_us(run) {
+        if has_details && let Some(latency_us) = self.requests.mean_latency_us() {
             canvas.label(
                 PLAIN,
                 &format!("replies take {}", format_duration(latency_us)),
@@ -133,7 +136,8 @@ impl LoadPhase<'_> {
             );
         }
 
-        let percent = self.answered_percent(run);
+        let Cohort { called, answered, .. } = self.requests;
+        let percent = rounded(100.0 * answered as f64 / called.max(1) as f64) as u64;
         let look = if percent >= HEALTHY_PERCENT { GOOD } else { STRONG + BAD };
         let word = if has_details { "answered overall" } else { "ok" };
         canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
@@ -142,11 +146,8 @@ impl LoadPhase<'_> {
     /// Draws the heading for a phase in which clients don't send at a fixed rate. It shows counts instead of a rate,
     /// because the requests may all come in a single burst.
     fn draw_burst_heading(&self, canvas: &mut Canvas, x: f64) {
-        let called = self.last.requests.called - self.first.requests.called;
-        let answered = self.last.requests.answered - self.first.requests.answered;
-        // Skip the heading if there are few requests, or more replies than requests. The latter can happen when replies
-        // to an earlier phase arrive late.
-        if called < BURST_REQUESTS_MIN || answered > called {
+        let Cohort { called, answered, .. } = self.requests;
+        if called < BURST_REQUESTS_MIN {
             return;
         }
         let look = if 100 * answered >= HEALTHY_PERCENT * called {
@@ -159,42 +160,5 @@ impl LoadPhase<'_> {
             &format!("{answered} of {called} answered"),
             &[spot(x, LATENCY_LINE_Y, MIDDLE)],
         );
-    }
-
-    /// Returns the mean latency of the phase's requests that have succeeded so far, or None if there are none.
-    fn mean_latency_us(&self, run: RunView<'_>) -> Option<u64> {
-        let mut replies = 0;
-        let mut total_us: u64 = 0;
-        let newest_first = run.player.history().latest(self.last.time);
-        for operation in newest_first.take_while(|operation| operation.called >= self.first.time) {
-            if let Some(ended) = &operation.ended
-                && ended.at <= run.world.now()
-                && ended.outcome.is_success()
-            {
-                replies += 1;
-                total_us += ended.at.since(operation.called).as_us();
-            }
-        }
-        total_us.checked_div(replies)
-    }
-
-    fn answered_percent(&self, run: RunView<'_>) -> u64 {
-        let called = self.last.requests.called - self.first.requests.called;
-        // Once the requests are forgotten, the replies in the phase stand in for the replies to them.
-        let answered = self
-            .successes(run)
-            .unwrap_or(self.last.requests.answered - self.first.requests.answered);
-        rounded(100.0 * answered as f64 / called.max(1) as f64).min(100) as u64
-    }
-
-    /// Counts the phase's requests that have succeeded so far. Returns `None` if the history has dropped some of them.
-    fn successes(&self, run: RunView<'_>) -> Option<u64> {
-        let mut successes = 0;
-        for number in self.first.requests.called..self.last.requests.called {
-            let operation = run.player.history().operation(usize::try_from(number).ok()?)?;
-            let ended = operation.ended.as_ref().filter(|ended| ended.at <= run.world.now());
-            successes += u64::from(ended.is_some_and(|ended| ended.outcome.is_success()));
-        }
-        Some(successes)
     }
 }

@@ -77,7 +77,7 @@ impl<'a> QueueRow<'a> {
 
         // Use the live length instead of the last sample, so that the number agrees with the picture of the cluster.
         let waiting = queue_length(self.figure.run.world, self.node);
-        self.draw_queue(canvas);
+        self.draw_queue(canvas, waiting);
         self.label_queue(canvas, waiting);
         self.draw_leadership(canvas);
         for phase in self.figure.phases.iter().rev() {
@@ -109,13 +109,19 @@ impl<'a> QueueRow<'a> {
         );
     }
 
-    fn draw_queue(&self, canvas: &mut Canvas) {
+    /// Draws the curve, which ends at the current length, `waiting`, like its label.
+    fn draw_queue(&self, canvas: &mut Canvas, waiting: usize) {
+        let LoadFigure { samples, last, .. } = *self.figure;
         let full_scale = self.figure.longest_queue.max(QUEUE_SCALE_MIN) as f64;
-        let point_of = |sample: &LoadSample| {
-            let rise = (self.height - MARGIN) * self.load(sample).queue as f64 / full_scale;
-            point(self.figure.x_of(sample.time), self.baseline - rise)
+        let point_of = |time, queue: usize| {
+            let rise = (self.height - MARGIN) * queue as f64 / full_scale;
+            point(self.figure.x_of(time), self.baseline - rise)
         };
-        let curve: Vec<Point> = self.figure.samples.iter().map(point_of).collect();
+        let mut curve: Vec<Point> = samples[..samples.len() - 1]
+            .iter()
+            .map(|sample| point_of(sample.time, self.load(sample).queue))
+            .collect();
+        curve.push(point_of(last.time, waiting));
         fill_below(canvas, AREA + QUEUE_HUE, &curve, self.baseline);
     }
 
