@@ -191,6 +191,15 @@ fn line_far_beyond_the_limit_on_events_is_refused_early() {
 }
 
 #[test]
+fn run_that_would_overflow_the_clock_is_refused() {
+    let schedule = parse_schedule("zoo local\nrun 9000000000000s\nrun 9900000000000s").unwrap();
+
+    let failure = schedule.run(&mut ()).failure.expect("a refusal").to_string();
+
+    assert!(failure.contains("let less time pass"), "{failure}");
+}
+
+#[test]
 fn time_too_long_to_count_is_refused_for_its_length() {
     let mistake = parse_schedule("run 99999999999999999999s").unwrap_err().to_string();
 

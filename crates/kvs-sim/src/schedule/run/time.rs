@@ -31,9 +31,10 @@ pub struct RunLimits {
 }
 
 impl RunLimits {
-    /// The limits for tests and the command line: a few seconds of computation, and any amount of simulated time.
+    /// The limits for tests and the command line: a few seconds of computation, and 10¹² seconds of simulated time,
+    /// which keeps the clock from overflowing.
     pub const TOOL: Self = Self {
-        time: Time::MAX,
+        time: Time::from_us(1_000_000_000_000 * 1_000_000),
         work: None,
     };
     /// The limits in a browser: about a second of computation, and one hour of simulated time.
