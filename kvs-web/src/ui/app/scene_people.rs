@@ -38,6 +38,8 @@ pub(super) fn row(ctx: &Context<App>, run: &GuidedPlayer) -> Html {
         }
     }
     html! {
-        if !people.is_empty() { <div class="board-top"><div class="board-people">{ for people }</div></div> }
+        if !people.is_empty() {
+            <div class="board-top"><div class="board-people scene-people">{ for people }</div></div>
+        }
     }
 }
