@@ -22,6 +22,13 @@ impl Playthrough {
         self.is_task_open() && !self.has_acted && is_at_start && !player.is_playing()
     }
 
+    /// Whether the reader has acted on her task, and the run has paused while requests are still under way.
+    pub fn waits_for_time(&self, player: &Player) -> bool {
+        let is_paused = !player.is_playing() && !player.is_seeking();
+        let is_under_way = || player.recording().has_traffic(player.now()) || !player.is_quiet();
+        self.is_task_open() && self.has_acted && is_paused && is_under_way()
+    }
+
     /// Whether the reader has let the run reach the time of the first input in the author's solution without doing
     /// anything.
     pub fn needs_action_first(&self, player: &Player) -> bool {

@@ -4,6 +4,7 @@
 //! confirmation."
 
 use kvs_player::{Player, is_open_traffic};
+use kvs_process::client::GAVE_UP;
 use kvs_process::model::{DisplayValues, KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
@@ -61,6 +62,9 @@ fn find_shortfall(goal: &Statement, task_start: Time, player: &Player) -> Option
         }
         Statement::ExpectAgree(true) => Shortfall::new("The servers don't agree".into()),
         Statement::ExpectAgree(false) => Shortfall::new("The servers agree".into()),
+        Statement::ExpectMark { mark, node } if mark == GAVE_UP.0 => {
+            Shortfall::new(format!("None of {}'s requests has timed out so far", name(node)))
+        }
         Statement::ExpectMark { mark, node } => Shortfall::new(format!("{} has not reported “{mark}”", name(node))),
         Statement::ExpectVerdict {
             guarantee,

@@ -6,6 +6,7 @@ mod controls;
 mod figures;
 mod front_page;
 mod review;
+mod seeks;
 mod solved;
 mod stories;
 mod tasks;

@@ -73,6 +73,29 @@ fn scene_with_traffic_shows_its_progress_on_the_way_to_its_solution() {
 }
 
 #[test]
+fn scene_can_be_stopped_on_its_way_and_go_on() {
+    let page = browse(NARROW);
+    open_book(&page, "load.html");
+    let scene = go_to_scene(&page, "budget");
+    scene.wait_for("[data-testid=scene-show]:enabled");
+    scene.wait_for(".scene-panes:not(:has([data-testid=seek-progress]))");
+    // A click from outside could come too late on a fast machine.
+    scene.eval(
+        "new MutationObserver((_, observer) => {
+            const stop = find('[data-testid=stop-seek]');
+            if (stop) observer.disconnect();
+            stop?.click();
+        }).observe(element.shadowRoot, { childList: true, subtree: true })",
+    );
+
+    scene.click("[data-testid=scene-show]");
+    scene.wait_for_text(".travelling", "Stopped on the way");
+    scene.click("[data-testid=stop-seek]");
+
+    scene.wait_for_text("[data-testid=scene-head]", "The shop comes back");
+}
+
+#[test]
 fn loaded_scene_is_as_high_as_its_poster() {
     let page = browse(LAPTOP);
     for PageSize { width, height } in SCREENS {

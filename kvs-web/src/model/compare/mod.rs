@@ -302,8 +302,13 @@ impl Runs {
         Ok(changes)
     }
 
-    /// Gives up the current seek, and pauses at the latest instant that both runs have reached.
+    /// Gives up the current seek, and pauses at the latest instant that both runs have reached. A scene only suspends
+    /// its seek.
     pub fn stop(&mut self) -> Result<Changes, CommandError> {
+        if self.first.playthrough().is_some() {
+            return Ok(self.first.suspend_seek());
+        }
+
         let reached = self.first.player.now().min(self.side(Side::Second).player.now());
         let mut changes = Changes::default();
         for side in Side::BOTH {
@@ -329,9 +334,18 @@ impl Runs {
         }
     }
 
+    /// Takes newly opened runs to their first moment, however long that takes.
+    pub fn finish_opening(&mut self) -> Result<Changes, CommandError> {
+        let mut changes = Changes::RUN;
+        for side in Side::BOTH {
+            changes = changes.and(self.side_mut(side).finish_opening()?);
+        }
+        Ok(changes)
+    }
+
     /// Whether a run needs another frame.
     pub fn is_moving(&self) -> bool {
-        self.first.player.is_playing() || self.is_seeking()
+        (self.first.player.is_playing() || self.is_seeking()) && !self.first.is_seek_suspended()
     }
 
     /// Returns how long all pictures will stay still, like [`GuidedPlayer::idle_ms`].

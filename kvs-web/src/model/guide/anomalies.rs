@@ -23,8 +23,9 @@ impl GuidedPlayer {
         matches!(self.anomaly, AnomalyState::Linked(_))
     }
 
-    /// Updates the anomaly explanation after JavaScript on the page has changed the player directly.
+    /// Catches up after JavaScript on the page has changed the player directly.
     pub fn on_external_change(&mut self, changes: Changes) {
+        self.is_seek_suspended = false;
         // If the script has replaced the run, treat it like a newly opened link.
         if changes.run {
             self.anomaly = AnomalyState::SeekingStart;

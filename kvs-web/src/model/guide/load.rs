@@ -58,6 +58,7 @@ impl GuidedPlayer {
         self.enter(mode);
         self.player.set_following(following);
         self.pace = Pace::Running;
+        self.is_seek_suspended = false;
         self.expected = start.fingerprints[0].map(|fingerprint| (start.at, fingerprint));
         self.display = Display {
             figure: start.figure,

@@ -6,12 +6,13 @@
 //! round by round.
 //!
 //! This file executes commands and advances the clock. The submodules add more methods: `load` opens a run, `anomalies`
-//! keeps the explanation current, `view` derives captions, stage options and links, `suggestion` says what to try next,
-//! and `zoo` switches stores and plays their examples.
+//! keeps the explanation current, `seek` suspends and finishes long seeks, `view` derives captions, stage options and
+//! links, `suggestion` says what to try next, and `zoo` switches stores and plays their examples.
 
 mod anomalies;
 mod load;
 mod mode;
+mod seek;
 mod suggestion;
 mod swap;
 mod view;
@@ -37,6 +38,8 @@ use super::zoo::opening::{ExperimentButton, Opening};
 pub enum GuideEvent {
     /// The reader has used one of the scene's controls.
     Scene(SceneAction),
+    /// Continues the seek that the reader has suspended.
+    ResumeSeek,
     /// The scene's search for a counterexample has made progress.
     Searched(JobReport),
     /// Sets whether runs stop when a guarantee breaks.
@@ -83,6 +86,8 @@ pub struct GuidedPlayer {
     pub player: Player,
     mode: Mode,
     pace: Pace,
+    /// Whether the reader has stopped a scene on its way to another moment. Her next action resumes the seek.
+    is_seek_suspended: bool,
     anomaly: AnomalyState,
     /// The prepared opening that this run began with, which provides its caption, its task and its buttons.
     opening: Option<Rc<Opening>>,
@@ -104,6 +109,7 @@ impl GuidedPlayer {
             player,
             mode: Mode::Plain,
             pace: Pace::Running,
+            is_seek_suspended: false,
             anomaly: AnomalyState::Clear,
             opening: None,
             warm_up_time: None,
@@ -216,6 +222,7 @@ impl GuidedPlayer {
     pub fn apply(&mut self, command: Command) -> Result<Changes, CommandError> {
         self.sync_stop_setting();
         if let Mode::Scene(playthrough) = &mut self.mode {
+            self.is_seek_suspended = false;
             self.pace = self.pace.after_in_scene(&command, &self.player);
             let changes = playthrough.apply(command, &mut self.player)?;
             return self.keep_pause(changes);
@@ -283,12 +290,19 @@ impl GuidedPlayer {
     /// once `has_time` returns false, which keeps the frame from taking too long.
     pub fn advance(&mut self, elapsed_ms: f64, mut has_time: impl FnMut() -> bool) -> Result<Changes, CommandError> {
         if let Mode::Scene(playthrough) = &mut self.mode {
-            return playthrough.advance(
-                elapsed_ms,
-                self.preferences.reduces_motion,
-                &mut self.player,
-                &mut has_time,
-            );
+            if self.is_seek_suspended {
+                return Ok(Changes::default());
+            }
+            let was_seeking = self.player.is_seeking();
+            let reduces_motion = self.preferences.reduces_motion;
+            let changes = playthrough.advance(elapsed_ms, reduces_motion, &mut self.player, &mut has_time)?;
+            // The reader's actions during a seek take effect at its end.
+            let has_arrived = was_seeking && !self.player.is_seeking();
+            return if has_arrived {
+                self.keep_pause(changes)
+            } else {
+                Ok(changes)
+            };
         }
 
         let span = self.player.simulated_time(elapsed_ms);
@@ -318,6 +332,7 @@ impl GuidedPlayer {
         match event {
             GuideEvent::Scene(step) => {
                 if let Mode::Scene(playthrough) = &mut self.mode {
+                    self.is_seek_suspended = false;
                     // Buttons such as Next and Again ask to see something play.
                     if !matches!(step, SceneAction::Press(_) | SceneAction::SetControl { .. }) {
                         self.pace = Pace::Running;
@@ -325,6 +340,10 @@ impl GuidedPlayer {
                     let changes = playthrough.perform(step, &mut self.player)?;
                     return self.keep_pause(changes);
                 }
+            }
+            GuideEvent::ResumeSeek => {
+                self.is_seek_suspended = false;
+                return Ok(Changes::PLAYBACK);
             }
             GuideEvent::Searched(report) => {
                 if let Mode::Scene(playthrough) = &mut self.mode {

@@ -54,7 +54,7 @@ impl App {
             } else {
                 self.show_figure();
             }
-            if !self.player.guided(|run| scene::hides_stage(run, self.pane))
+            if self.player.guided(|run| scene::shows_stage(run, self.pane))
                 && let Err(error) = self.player.runs(|runs| self.stages.animate(runs))
             {
                 self.show_paint_error(&error);

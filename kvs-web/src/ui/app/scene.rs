@@ -36,12 +36,23 @@ pub(super) fn view(parts: &Parts<'_>, pane: Option<Pane>) -> Html {
     })
 }
 
-/// Whether a scene shows another of its panes in place of the stage. `chosen` is the reader's choice of pane.
-pub(super) fn hides_stage(run: &GuidedPlayer, chosen: Option<Pane>) -> bool {
-    run.playthrough().is_some_and(|playthrough| {
+/// Whether the stage can be seen. `chosen` is the pane that the reader has brought to the front.
+pub(super) fn shows_stage(run: &GuidedPlayer, chosen: Option<Pane>) -> bool {
+    run.playthrough().is_none_or(|playthrough| {
         let panes = playthrough.panes(run.display.figure, run.display.shows_code);
-        playthrough.scene().header.listing.is_none() && playthrough.front_pane(&panes, chosen) != Pane::Stage
+        pane_in_frame(playthrough, playthrough.front_pane(&panes, chosen)) == Pane::Stage
     })
+}
+
+/// Returns the pane that the frame shows. Beside a listing, the panes are those of the whole scene, and the frame has
+/// only one picture.
+fn pane_in_frame(playthrough: &Playthrough, front_pane: Pane) -> Pane {
+    let header = &playthrough.scene().header;
+    match header.figure {
+        Some(figure) if header.hides_stage() => Pane::Figure(figure),
+        _ if header.listing.is_some() => Pane::Stage,
+        _ => front_pane,
+    }
 }
 
 /// The state that the methods for rendering a scene share. It lives for one render.
@@ -154,15 +165,10 @@ impl<'a> SceneView<'a> {
         let Self { parts, playthrough, .. } = self;
         let scene = playthrough.scene();
         let controls = self.controls();
-        // Beside a listing, the panes are those of the whole scene, and the frame has only one picture.
         let has_listing = scene.header.listing.is_some();
         let has_stage = !scene.header.hides_stage();
         let has_figure = self.run.display.figure.is_some() && !(has_listing && has_stage);
-        let front = match self.front_pane {
-            _ if !has_stage => "figure",
-            _ if has_listing => "stage",
-            pane => panes::name(pane),
-        };
+        let front = panes::name(pane_in_frame(playthrough, self.front_pane));
 
         let picture = html! { <>
             if front == "figure" { { scene_people::row(self.ctx, self.run) } }
@@ -225,6 +231,8 @@ impl<'a> SceneView<'a> {
     fn waiting_hint(&self) -> &'static str {
         if self.playthrough.waits_for_action(&self.run.player) {
             "Time stands still until you act."
+        } else if self.run.preferences.reduces_motion && self.playthrough.waits_for_time(&self.run.player) {
+            "Press Step to let more time pass."
         } else {
             ""
         }

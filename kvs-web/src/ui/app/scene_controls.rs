@@ -8,7 +8,7 @@ use kvs_sim::schedule::{Control, OptionControl, Slider};
 use yew::prelude::*;
 
 use super::{App, Msg};
-use crate::model::guide::GuidedPlayer;
+use crate::model::guide::{GuideEvent, GuidedPlayer};
 use crate::ui::panels::emphasis::rich_text_with_clients;
 use crate::ui::panels::field_value;
 use crate::ui::panels::scene_frame::{Action, Controls, Progress};
@@ -54,18 +54,22 @@ impl SceneControls<'_> {
     }
 
     fn pause_button(&self) -> Html {
+        let is_suspended = self.run.is_seek_suspended();
         let (label, symbol) = if self.run.preferences.reduces_motion {
             ("Step", "step")
-        } else if self.run.player.is_playing() {
+        } else if self.run.player.is_playing() && !is_suspended {
             ("Pause", "pause")
         } else {
             ("Play", "play")
         };
         let disabled = matches!(self.playthrough.state(), PassageState::Asking | PassageState::Waiting);
-        let onclick = self
-            .ctx
-            .link()
-            .callback(|_: MouseEvent| Msg::Command(Command::TogglePlay));
+        let onclick = self.ctx.link().callback(move |_: MouseEvent| {
+            if is_suspended {
+                Msg::Guide(GuideEvent::ResumeSeek)
+            } else {
+                Msg::Command(Command::TogglePlay)
+            }
+        });
         html! {
             <button class="scene-pause" data-symbol={symbol} data-testid="scene-pause" title={label} {disabled}
                 {onclick}><span class="sr-only">{ label }</span></button>

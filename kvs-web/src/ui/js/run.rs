@@ -343,13 +343,7 @@ impl Run {
         if !self.inner.player.runs(Runs::is_seeking) {
             return Ok(());
         }
-        self.change(|runs| {
-            if let Some((playthrough, player)) = runs.side_mut(Side::First).scene_mut() {
-                let _part_of_the_new_run = playthrough.finish_seek(player)?;
-            }
-            runs.finish_seek();
-            Ok(Changes::RUN)
-        })
+        self.change(Runs::finish_opening)
     }
 
     /// Loads the recording of `start`, and begins to seek to the instant that `start` specifies.
