@@ -73,7 +73,7 @@ pub fn words_of_client(player: &Player, options: &StageOptions, client: NodeId) 
 }
 
 impl Speaker<'_> {
-    /// Returns what the client has heard or asked last, or `None` if that was long ago.
+    /// Returns what the client has heard or asked last, or `None` if there is nothing to say.
     pub(super) fn speech(&self) -> Option<Speech> {
         self.notification().or_else(|| self.latest_request())
     }
@@ -115,23 +115,12 @@ impl Speaker<'_> {
     }
 
     fn latest_request(&self) -> Option<Speech> {
-        let now = self.view.player.now();
-        let mut operations =
-            self.view
-                .player
-                .history()
-                .numbered()
-                .rev()
-                .take(OPERATIONS_MAX)
-                .filter(|(_, operation)| {
-                    operation.client() == self.client && operation.called <= now && !is_open_traffic(operation.id)
-                });
-        let (number, operation) = operations.next()?;
+        let (number, operation) = self.view.player.own_operation_of(self.client)?;
         let request = match operation.op() {
             KVSOperation::Put(key, value) | KVSOperation::PutIf(key, value, _) => format!("{key}={value}"),
             other => self.view.options.request_words(other),
         };
-        let Some(ended) = operation.ended.as_ref().filter(|ended| ended.at <= now) else {
+        let Some(ended) = &operation.ended else {
             return Some(Speech::waiting(match self.view.player.waiting_calls(self.client) {
                 0 => format!("{request} waits…"),
                 queued => format!("{request} waits… (+{queued} queued)"),
@@ -139,15 +128,12 @@ impl Speaker<'_> {
         };
 
         let speech = match &ended.outcome {
-            Outcome::Ok(response) => {
-                let earlier = operations.map(|(_, operation)| operation);
-                self.describe_response(operation, &request, response, earlier)
-            }
+            Outcome::Ok(response) => self.describe_response(operation, *number, &request, response),
             Outcome::Maybe | Outcome::MaybeClosed => Speech::neutral(format!("{request}: outcome unknown")),
             Outcome::Unavailable => Speech::neutral(format!("{request}: no reply")),
         };
 
-        let anomaly = self.view.player.anomaly().filter(|anomaly| anomaly.subject == number);
+        let anomaly = self.view.player.anomaly().filter(|anomaly| anomaly.subject == *number);
         Some(match anomaly.map(|anomaly| anomaly.kind) {
             Some(AnomalyKind::LostWrite) => Speech::bad(format!("{request} confirmed, but lost")),
             // A check mark would suggest that all is well.
@@ -161,15 +147,8 @@ impl Speaker<'_> {
         })
     }
 
-    /// Describes the response to an operation. `request` is the operation as text, and `earlier` yields the same
-    /// person's earlier operations, latest first.
-    fn describe_response<'o>(
-        &self,
-        operation: &Operation,
-        request: &str,
-        response: &KVSResponse,
-        mut earlier: impl Iterator<Item = &'o Operation>,
-    ) -> Speech {
+    /// Describes the response to the operation with this number. `request` is the operation as text.
+    fn describe_response(&self, operation: &Operation, number: usize, request: &str, response: &KVSResponse) -> Speech {
         if response.refusal().is_some() {
             return Speech::neutral(format!("{request} is refused"));
         }
@@ -203,13 +182,22 @@ impl Speaker<'_> {
         }
 
         // Mention the previous value if it fits, so that the reader can see whether the new value is fresh or stale.
-        if let Some(previous) = earlier.next()
+        if let Some(previous) = self.operation_before(number)
             && let Some(words) = describe_change(previous, operation)
             && words.len() <= COMPARISON_LENGTH_MAX
         {
             return Speech::neutral(words);
         }
         Speech::neutral(describe_result(op, response))
+    }
+
+    /// Returns the person's request before the operation with this number, unless that was long ago.
+    fn operation_before(&self, number: usize) -> Option<&Operation> {
+        let history = self.view.player.history();
+        let earlier = (0..number).rev().take(OPERATIONS_MAX);
+        earlier
+            .map_while(|number| history.operation(number))
+            .find(|operation| operation.client() == self.client && !is_open_traffic(operation.id))
     }
 }
 

@@ -301,7 +301,7 @@ impl Player {
 
     /// Returns what has become of the requests that clients made between two of the latest [`COHORTS_MAX`] samples.
     pub fn cohort_between(&self, first: &LoadSample, last: &LoadSample) -> Cohort {
-        self.timeline.cohorts().between(first.time..last.time)
+        self.timeline.totals().cohorts.between(first.time..last.time)
     }
 
     /// The states that the servers have recently gone through, oldest first. If the run was rewound, this includes
@@ -395,6 +395,13 @@ impl Player {
         self.history()
             .latest(self.now())
             .find(|operation| operation.client() == client)
+    }
+
+    /// Returns the last operation that a client has called apart from [open traffic](is_open_traffic), with its number
+    /// in the history.
+    pub fn own_operation_of(&self, client: NodeId) -> Option<&(usize, Operation)> {
+        let operations = &self.timeline.totals().own_operations;
+        operations.iter().find(|(_, operation)| operation.client() == client)
     }
 
     /// The number of recorded inputs that have been applied so far.

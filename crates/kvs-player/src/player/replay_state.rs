@@ -9,10 +9,11 @@ use kvs_process::store::invariant::WorldEvent;
 use kvs_process::time::Time;
 use kvs_sim::check::LiveCheck;
 use kvs_sim::world::{Moment, Observer};
-use kvs_sim::{Input, Recording, Refusal, Replay, WorkMeter};
+use kvs_sim::{Input, Operation, OperationEnd, Recording, Refusal, Replay, WorkMeter};
 
 use super::cohorts::Cohorts;
 use super::fingerprint::Fingerprint;
+use super::recent_writes::is_open_traffic;
 use super::stats::RequestCounts;
 use super::window::TraceWindow;
 
@@ -38,10 +39,41 @@ pub(super) struct Totals {
     pub(super) entries: usize,
     /// The number of operations that clients have called.
     pub(super) operations: usize,
+    /// Each client's latest operation apart from open traffic, with its number. Under load, the history soon drops it.
+    pub(super) own_operations: Vec<(usize, Operation)>,
     pub(super) requests: RequestCounts,
     pub(super) cohorts: Cohorts,
     pub(super) fingerprint: Fingerprint,
     last_input: Time,
+}
+
+impl Totals {
+    /// Takes note of a client's call or return.
+    fn track_operation(&mut self, now: Time, message: &Message) {
+        match message {
+            Message::Called(request) => {
+                if !is_open_traffic(request.id) {
+                    let operation = Operation {
+                        id: request.id,
+                        request: request.clone(),
+                        called: now,
+                        ended: None,
+                    };
+                    self.own_operations
+                        .retain(|(_, own)| own.client() != operation.client());
+                    self.own_operations.push((self.operations, operation));
+                }
+                self.operations += 1;
+            }
+            Message::Returned(returned) => {
+                if let Some((_, own)) = self.own_operations.iter_mut().find(|(_, own)| own.id == returned.id) {
+                    let outcome = returned.outcome.clone();
+                    own.ended = Some(OperationEnd { at: now, outcome });
+                }
+            }
+            _ => {}
+        }
+    }
 }
 
 impl ReplayState {
@@ -51,6 +83,7 @@ impl ReplayState {
             check: LiveCheck::new(&recording.config),
             entries: 0,
             operations: 0,
+            own_operations: Vec::new(),
             requests: RequestCounts::default(),
             cohorts: Cohorts::default(),
             fingerprint: Fingerprint::default(),
@@ -165,12 +198,8 @@ impl ReplayObserver<'_> {
 impl Observer for ReplayObserver<'_> {
     fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         self.totals.entries += 1;
-        if let WorldEvent::ToOutside {
-            message: Message::Called(_),
-            ..
-        } = event
-        {
-            self.totals.operations += 1;
+        if let WorldEvent::ToOutside { message, .. } = event {
+            self.totals.track_operation(now, message);
         }
         self.totals.requests.on_event(now, event);
         self.totals.cohorts.on_event(now, event);

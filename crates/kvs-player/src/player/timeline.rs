@@ -12,10 +12,9 @@ use kvs_sim::check::Anomaly;
 use kvs_sim::world::{Moment, World};
 use kvs_sim::{Input, RecentHistory, Recording, Refusal, Replay, Sim, TraceEntry, TraceEvent};
 
-use super::cohorts::Cohorts;
 use super::fingerprint::Fingerprint;
 use super::keyframes::Keyframes;
-use super::replay_state::ReplayState;
+use super::replay_state::{ReplayState, Totals};
 use super::server_states::{RecordedState, StateRecorder};
 use super::stats::RunStats;
 use super::window::TraceWindow;
@@ -116,8 +115,8 @@ impl Timeline {
         &self.stats
     }
 
-    pub(super) fn cohorts(&self) -> &Cohorts {
-        &self.current.totals.cohorts
+    pub(super) fn totals(&self) -> &Totals {
+        &self.current.totals
     }
 
     /// Returns the states that the servers go through around the current moment, replaying part of the run if they
