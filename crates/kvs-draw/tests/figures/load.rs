@@ -1,6 +1,7 @@
 //! The load chart: rates, latencies and queues.
 
 use kvs_draw::figure::Drawing;
+use kvs_draw::stage::{StageOptions, words_of_client};
 use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_process::store::Figure;
@@ -50,7 +51,7 @@ fn summary_agrees_with_the_history_of_the_run() {
     assert!((busy - expected).abs() <= 1.0, "{busy}% busy, not {expected}%");
 
     let answered_percent = 100.0 * latencies.len() as f64 / requests;
-    assert_eq!(number_in(&drawing, "#% answered overall"), answered_percent.round());
+    assert_eq!(number_in(&drawing, "#% of them answered"), answered_percent.round());
 }
 
 #[test]
@@ -67,7 +68,7 @@ fn late_replies_do_not_count_for_the_next_phase() {
     let drawing = draw_large(Figure::Load, &player);
 
     let labels = all_texts(&drawing);
-    assert!(labels.contains(&"0% answered overall"), "{labels:?}");
+    assert!(labels.contains(&"0% of them answered"), "{labels:?}");
 }
 
 #[test]
@@ -89,7 +90,21 @@ fn summary_covers_requests_that_the_player_has_forgotten() {
     let drawing = draw_large(Figure::Load, &player);
 
     let percent = (100.0 * answered as f64 / later.len() as f64).round();
-    assert_eq!(number_in(&drawing, "#% answered overall"), percent);
+    assert_eq!(number_in(&drawing, "#% of them answered"), percent);
+}
+
+#[test]
+fn client_keeps_her_answer_however_much_traffic_follows() {
+    let player = run("
+        zoo local clients=1
+        C1: put x=1 expect ok
+        open-traffic 2000/s
+        run 10s
+    ");
+
+    let words = words_of_client(&player, &StageOptions::default(), NodeId(1));
+
+    assert_eq!(words.as_deref(), Some("x=1 confirmed ✓"));
 }
 
 #[test]

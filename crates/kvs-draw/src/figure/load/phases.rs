@@ -20,8 +20,8 @@ const HEALTHY_PERCENT: u64 = 85;
 const BURST_REQUESTS_MIN: u64 = 100;
 
 const TRAFFIC_LINE_Y: f64 = 10.0;
-const LATENCY_LINE_Y: f64 = TRAFFIC_LINE_Y + LINE;
-const SUCCESS_LINE_Y: f64 = LATENCY_LINE_Y + LINE;
+const SUCCESS_LINE_Y: f64 = TRAFFIC_LINE_Y + LINE;
+const LATENCY_LINE_Y: f64 = SUCCESS_LINE_Y + LINE;
 /// The distance from the bottom of the chart to the labels of the time axis.
 const TIME_LABEL_OFFSET: f64 = 10.0;
 /// The width that a phase must exceed for its heading to say "requests a second" instead of "/s".
@@ -127,7 +127,16 @@ impl LoadPhase<'_> {
             canvas.label(Hue::Hue0.look(), &format!("{rate}/s"), &first_line);
         }
 
+        let Cohort { called, answered, .. } = self.requests;
+        if called == 0 {
+            return;
+        }
         let has_details = width > DETAILS_WIDTH;
+        let percent = rounded(100.0 * answered as f64 / called as f64) as u64;
+        let look = if percent >= HEALTHY_PERCENT { GOOD } else { STRONG + BAD };
+        let word = if has_details { "of them answered" } else { "ok" };
+        canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
+
         if has_details && let Some(latency_us) = self.requests.mean_latency_us() {
             canvas.label(
                 PLAIN,
@@ -135,12 +144,6 @@ impl LoadPhase<'_> {
                 &[spot(x, LATENCY_LINE_Y, MIDDLE)],
             );
         }
-
-        let Cohort { called, answered, .. } = self.requests;
-        let percent = rounded(100.0 * answered as f64 / called.max(1) as f64) as u64;
-        let look = if percent >= HEALTHY_PERCENT { GOOD } else { STRONG + BAD };
-        let word = if has_details { "answered overall" } else { "ok" };
-        canvas.label(look, &format!("{percent}% {word}"), &[spot(x, SUCCESS_LINE_Y, MIDDLE)]);
     }
 
     /// Draws the heading for a phase in which clients don't send at a fixed rate. It shows counts instead of a rate,
@@ -158,7 +161,7 @@ impl LoadPhase<'_> {
         canvas.label(
             look,
             &format!("{answered} of {called} answered"),
-            &[spot(x, LATENCY_LINE_Y, MIDDLE)],
+            &[spot(x, SUCCESS_LINE_Y, MIDDLE)],
         );
     }
 }
