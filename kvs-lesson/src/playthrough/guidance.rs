@@ -89,9 +89,10 @@ impl Playthrough {
             .any(|(moment, input)| moment.time >= *from && splits_cluster(input))
     }
 
-    /// Returns the next step of the author's solution to the open task, unless the reader has done something else.
+    /// Returns the next step of the author's solution to the open task, unless the reader has done something else,
+    /// or must change a setting.
     pub fn next_step(&self, player: &Player) -> Option<Input> {
-        if !self.is_task_open() {
+        if !self.is_task_open() || self.needs_other_setting(player) {
             return None;
         }
         let solution = self.solution();
@@ -121,7 +122,11 @@ impl Playthrough {
             return None;
         }
         let authors = Prompt::parse(self.text_above().task?).hint;
-        let step = self.next_step(player).and_then(|step| self.instruction(&step, player));
+        let step = if self.needs_other_setting(player) {
+            Some("change a setting".into())
+        } else {
+            self.next_step(player).and_then(|step| self.instruction(&step, player))
+        };
         let step = step.map(|step| sentence(&step));
         if self.has_acted {
             step.or(authors)
@@ -169,6 +174,12 @@ impl Playthrough {
     pub(super) fn progress<'a>(&self, solution: &'a [Input], player: &Player) -> Progress<'a> {
         let actions = player.past_inputs().iter().skip(self.inputs_before_passage());
         Progress::new(solution, actions.map(|(_, input)| input))
+    }
+
+    /// Whether the author's solution changes a setting, and the reader has yet to change any.
+    fn needs_other_setting(&self, player: &Player) -> bool {
+        let setup = &self.current_part().passages[self.passage - 1].recording.config;
+        self.current_passage().recording.config != *setup && player.config() == setup
     }
 
     fn inputs_before_passage(&self) -> usize {

@@ -5,7 +5,7 @@ use kvs_player::Player;
 
 use super::{Mood, SceneWords, YOUR_TURN};
 use crate::emphasis::without_markup;
-use crate::playthrough::{Feedback, Playthrough, Success, TextAbove, TextBelow, foreseeable_texts};
+use crate::playthrough::{Feedback, PassageState, Playthrough, Success, TextAbove, TextBelow, foreseeable_texts};
 use crate::scene::{Question, Scene};
 
 /// Introduces words that the picture may no longer bear out.
@@ -15,7 +15,16 @@ impl SceneWords {
     /// Returns the words for the current moment of a scene that is neither a puzzle nor a game.
     pub fn of_story(playthrough: &Playthrough, player: &Player) -> Self {
         let scene = playthrough.scene();
-        let mut words = arrange(scene, playthrough.text_above(), playthrough.text_below());
+        let mut below = playthrough.text_below();
+        // On the way to the author's solution, the picture is still the old one.
+        if player.is_seeking() && playthrough.state() == PassageState::Playing {
+            below = TextBelow {
+                done: None,
+                conclusion: None,
+                ..below
+            };
+        }
+        let mut words = arrange(scene, playthrough.text_above(), below);
         if let Some(hint) = playthrough.shown_hint(player) {
             return words.with_feedback(Mood::Hint, "Hint", &hint);
         }

@@ -1,6 +1,7 @@
 //! On a page, a scene's seek can take many frames, during which the reader may stop it or act.
 
 use kvs_lesson::playthrough::{PassageState, SceneAction};
+use kvs_lesson::scene_words::SceneWords;
 use kvs_player::Command;
 use kvs_web::model::compare::{Runs, Side};
 use kvs_web::model::guide::{GuideEvent, GuidedPlayer};
@@ -54,6 +55,22 @@ fn stopped_scene_waits_until_the_reader_goes_on_or_acts() {
         long_frame(&mut runs);
         assert_eq!(runs.side(Side::First).player.now(), seconds(10));
     }
+}
+
+#[test]
+fn solution_is_announced_only_when_the_picture_shows_it() {
+    let mut runs = seeking_scene();
+    let headline = |runs: &Runs| {
+        let run = runs.side(Side::First);
+        SceneWords::of_story(run.playthrough().unwrap(), &run.player).headline
+    };
+
+    let show_me = GuideEvent::Scene(SceneAction::ShowMe);
+    let _changes = runs.handle_event(Side::First, show_me).unwrap();
+    assert_eq!(headline(&runs), "Write 2.");
+
+    long_frame(&mut runs);
+    assert_eq!(headline(&runs), "Written.");
 }
 
 #[test]

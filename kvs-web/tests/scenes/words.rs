@@ -45,6 +45,17 @@ fn result(reader: &mut SimulatedReader) -> String {
 }
 
 #[test]
+fn a_hint_asks_for_a_setting_if_the_solution_needs_one() {
+    let text = MERGE
+        .replace("goal agree", "goal R1 x = 2")
+        .replace("heal\n", "set values=lww\nheal\n");
+    let reader = open(&text);
+
+    assert_eq!(reader.playthrough().hint(&reader.player).unwrap(), "Change a setting.");
+    assert_eq!(reader.playthrough().next_step(&reader.player), None);
+}
+
+#[test]
 fn a_result_is_that_of_the_readers_setting() {
     for (position, expected) in [
         (0, "Both writes survive."),
