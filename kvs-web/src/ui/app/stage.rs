@@ -377,8 +377,8 @@ impl StageCanvas {
     /// Says how to go on with a wall that the reader has begun with the button.
     pub(super) fn picking_hint(&self) -> Option<&'static str> {
         Some(match self.interaction.gestures.picked()? {
-            [] => "Draw a line or a loop, or click each node to cut off.",
-            _ => "Click more nodes, or cut these off.",
+            [] => "Draw a line or a loop, or pick each node to cut off.",
+            _ => "Pick more nodes, or cut these off.",
         })
     }
 

@@ -9,6 +9,8 @@ use yew::prelude::*;
 
 /// A longer call of `merge` would take more than two lines of its box.
 const CALL_CHARS_MAX: usize = 28;
+/// A longer message would take more than two lines between neighboring lanes on a phone.
+const SHORT_MESSAGE_CHARS_MAX: usize = 12;
 
 pub(super) fn timeline(events: &[TimelineEvent], names: &[&str]) -> Html {
     html! {
@@ -48,12 +50,14 @@ fn list_item(event: &TimelineEvent, names: &[&str]) -> Html {
                 .map_or("takes it".into(), |mine| merge_words(mine, theirs));
             let class = classes!("lattice-arrow", (*from > event.replica).then_some("backward"));
             let remark = if *crosses { "earlier: " } else { "" };
+            let operand = theirs.operand();
+            let is_long = operand.chars().count() > SHORT_MESSAGE_CHARS_MAX;
             let message = html! {
                 <div {class} data-first={event.replica.min(*from).to_string()}
                     data-last={event.replica.max(*from).to_string()}>
-                    <span class="lattice-pill">
+                    <span class={classes!("lattice-pill", is_long.then_some("long"))}>
                         <span class="sr-only">{ format!("From {}: ", names[*from]) }</span>
-                        { remark }{ theirs.operand() }
+                        { remark }{ operand }
                     </span>
                 </div>
             };
