@@ -150,6 +150,8 @@ fn element_without_controls_is_a_captioned_figure() {
 fn figure_attribute_replaces_the_cluster_in_place() {
     let page = browse(WIDE);
     let element = open_test_chapter(&page);
+    // In WebKit, an animation holds the height of the placeholder for a few frames.
+    element.wait_until("it has its own height", "element.getAnimations().length === 0");
     let height = element.height();
 
     element.set("{ store: 'raft', figure: 'logs' }");
