@@ -242,9 +242,13 @@ pub(crate) struct Arm {
 pub(crate) struct Closure {
     pub(crate) first_argument: Slot,
     pub(crate) slots: usize,
-    /// The variables that are copied into the closure, or `None` if the closure mutates a borrowed variable. Such a
-    /// closure can't outlive the enclosing stack frame, so it runs directly in that frame.
-    pub(crate) captures: Option<Vec<Slot>>,
+    /// The variables that are copied into the closure.
+    pub(crate) captures: Vec<Slot>,
+    /// Whether the closure mutates a borrowed variable. Such a closure can't outlive the enclosing stack frame, so it
+    /// runs directly in that frame.
+    pub(crate) shares_frame: bool,
+    /// Whether a call moves a captured variable. Only a clone of such a closure can be called again.
+    pub(crate) consumes_captures: bool,
     pub(crate) body: Expr,
 }
 

@@ -158,6 +158,7 @@ impl String {
     // A path such as `String::len` doesn't reach the methods of `str`.
     pub fn len(&self) -> usize;
     pub fn is_empty(&self) -> bool { self == "" }
+    pub fn as_bytes(&self) -> &[u8];
     pub fn new() -> Self { identity("") }
     pub fn with_capacity(capacity: usize) -> Self { Self::new() }
     pub fn from_utf8(bytes: Vec<u8>) -> Result<Self, Utf8Error> { checked_utf8(&bytes).ok_or(Utf8Error) }

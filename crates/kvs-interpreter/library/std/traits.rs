@@ -1,9 +1,9 @@
 // The traits of `std`. Each function `own_…` lets derived code call an `impl` for one of its parts.
 
 // These have no effect on a run, or `src/check` has their rules.
-pub trait Eq {}
+pub trait Eq: PartialEq {}
 pub trait error_Error {}
-pub trait Copy {}
+pub trait Copy: Clone {}
 trait Send {}
 trait Sync {}
 trait Sized {}
@@ -37,7 +37,7 @@ pub trait PartialEq {
 }
 fn own_eq<T>(one: &T, other: &T) -> Option<Ordering> { PartialEq::eq(one, other).then_some(Ordering::Equal) }
 
-pub trait PartialOrd {
+pub trait PartialOrd: PartialEq {
     pub fn partial_cmp(&self, other: &Self) -> Option<Ordering>;
     pub fn lt(&self, other: &Self) -> bool { Self::partial_cmp(self, other) == Some(Ordering::Less) }
     pub fn le(&self, other: &Self) -> bool { Self::partial_cmp(self, other).is_some_and(Ordering::is_le) }
@@ -46,7 +46,7 @@ pub trait PartialOrd {
 }
 fn own_partial_cmp<T>(one: &T, other: &T) -> Option<Ordering> { T::partial_cmp(one, other) }
 
-pub trait Ord {
+pub trait Ord: PartialOrd {
     pub fn cmp(&self, other: &Self) -> Ordering;
     pub fn max(self, other: Self) -> Self { if other < self { self } else { other } }
     pub fn min(self, other: Self) -> Self { if other < self { other } else { self } }

@@ -185,14 +185,6 @@ impl<'a> TypeChecker<'a> {
         Ok(scope)
     }
 
-    /// Whether a bound of the current function names this trait.
-    pub(super) fn is_assumed(&self, trait_ref: Trait<'a>) -> bool {
-        self.body
-            .assumptions
-            .iter()
-            .any(|assumed| assumed.trait_ref == Some(trait_ref))
-    }
-
     /// Returns the current function's bounds on `ty`. There are none unless `ty` is one of its type parameters.
     pub(super) fn assumptions_about(&self, ty: &Type) -> impl Iterator<Item = &Obligation<'a>> + use<'_, 'a> {
         let parameter = self

@@ -46,6 +46,7 @@ impl<'a> TypeChecker<'a> {
             value.expr = Expr::Deref(core::mem::replace(&mut value.expr, Expr::UNIT).into());
         }
         if let TypeHead::Reference(mutability) = ty.head {
+            self.capture_target(value.place);
             value.place = self.body.moves.deref_place(value.place, mutability, self.body.at);
             if value.base != PlaceBase::Deref(Mutability::Shared) {
                 value.base = PlaceBase::Deref(mutability);

@@ -12,7 +12,7 @@ use core::mem::take;
 use super::call::{Callee, CalleeKind};
 use super::items::ItemRef;
 use super::lookup::Namespace;
-use super::method::is_blanket;
+use super::method::{LookupMode, is_blanket};
 use super::place::TypedExpr;
 use super::types::{Type, TypeHead};
 use super::{FnInstance, TypeChecker};
@@ -179,7 +179,8 @@ impl<'a> TypeChecker<'a> {
             }
             Namespace::Members(owner) => {
                 let receiver = TypedExpr::temporary(Expr::UNIT, owner.clone());
-                self.lookup_method(receiver, name, at).ok().map(|(callee, _)| callee)
+                let (callee, _) = self.lookup_method(receiver, name, LookupMode::MethodCall, at).ok()?;
+                Some(callee)
             }
             Namespace::Associated(owner) => self.lookup_associated_function(owner, name, at).ok().flatten(),
             _ => None,

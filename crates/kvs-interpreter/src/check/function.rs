@@ -49,8 +49,10 @@ impl<'a> TypeChecker<'a> {
         let body = checked?;
 
         self.solve_remaining()?;
+        let capture_error = self.capture_error();
         let ownership_errors = self.ownership_errors();
         self.errors.extend(ownership_errors);
+        self.errors.extend(capture_error);
         self.write_back(instance.at)?;
         let body = self.instrument_function(syntax, body, &result)?;
         Ok(Function::Interpreted {

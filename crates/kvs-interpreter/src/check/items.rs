@@ -7,9 +7,10 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 
 use super::types::{BOOL, DefinitionId, OPTION, RESULT, TypeHead};
-use crate::error::{Result, SourcePosition, SourceSpan};
+use crate::error::{Result, SourcePosition};
 use crate::syntax::{
-    self, Alias, Definition, File, Function, Impl, ImplKind, Import, Module, ModuleId, ROOT, SourceOrigin, Variant,
+    self, Alias, Definition, File, Function, Impl, ImplKind, Import, Module, ModuleId, PublicItem, ROOT, SourceOrigin,
+    Variant, Visibility,
 };
 
 /// The maximum number of types, modules and `impl` blocks in a file. Some lookups scan all of them.
@@ -65,14 +66,18 @@ impl PartialEq for Trait<'_> {
 impl<'a> Trait<'a> {
     /// Returns the trait that declares a function.
     pub(super) fn declaring(function: ItemRef<'a, Function>) -> Option<Self> {
-        let block = function.syntax.owner.as_deref()?;
+        Self::declared_by(function.syntax.owner.as_deref()?, function.is_library)
+    }
+
+    /// Returns the trait that a block declares, unless the block is an `impl`.
+    pub(super) fn declared_by(block: &'a Impl, is_library: bool) -> Option<Self> {
         let ImplKind::Trait { name, .. } = &block.kind else {
             return None;
         };
         Some(Self {
             name,
             block,
-            is_library: function.is_library,
+            is_library,
         })
     }
 
@@ -108,8 +113,8 @@ pub(super) struct Items<'a> {
     pub(super) modules: Vec<&'a Module>,
     /// The imports of the file that the reader edits.
     pub(super) imports: &'a [Import],
-    /// The `pub` items of the file that the reader edits, each with its module.
-    public_items: &'a [(ModuleId, SourceSpan)],
+    /// The `pub` items of the file that the reader edits.
+    public_items: &'a [PublicItem],
     /// Whether the reader's file has to compile with cargo on its own. If so, a missing import or derive is an error.
     pub(super) is_standalone: bool,
     names: BTreeMap<(ModuleId, &'a str), Resolution<'a>>,
@@ -231,12 +236,22 @@ impl<'a> Items<'a> {
     /// Whether an item of `module` is visible to the code at `use_site`. `item` is the position of the item's
     /// definition.
     pub(super) fn is_visible(&self, module: ModuleId, item: SourcePosition, use_site: SourcePosition) -> bool {
-        module == ROOT
-            || self.modules_around(use_site).any(|around| around.id == module)
-            || self
-                .public_items
-                .iter()
-                .any(|(parent, span)| *parent == module && span.contains(item))
+        let is_item = |public: &&PublicItem| public.module == module && public.span.contains(item);
+        let levels = match self.public_items.iter().find(is_item).map(|public| public.visibility) {
+            None | Some(Visibility::Private) => 0,
+            Some(Visibility::Parent) => 1,
+            Some(Visibility::Crate) => return true,
+        };
+        let home = self.enclosing_module(module, levels);
+        home == ROOT || self.modules_around(use_site).any(|around| around.id == home)
+    }
+
+    /// Returns the `mod` around a position, after going up `levels` times as `super` does.
+    pub(super) fn enclosing_module(&self, at: SourcePosition, levels: usize) -> ModuleId {
+        self.modules_around(at)
+            .filter(|module| module.name.is_some())
+            .nth(levels)
+            .map_or(ROOT, |module| module.id)
     }
 
     /// Returns all functions and methods with this name, starting with those of user code.

@@ -9,7 +9,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 
 use super::TypeChecker;
-use super::items::{Items, LIBRARY, Resolution};
+use super::items::{Items, LIBRARY, Resolution, Trait};
 use super::types::{Type, Unifier};
 use crate::error::{Result, SourcePosition};
 use crate::syntax::{Import, ModuleId, Path, PathRoot, ROOT, Variant};
@@ -130,11 +130,7 @@ impl<'a> TypeChecker<'a> {
             return Ok(self.items.get(LIBRARY, name));
         }
 
-        let mut resolver = NameResolver {
-            items: &self.items,
-            types: &self.types,
-            import_stack: Vec::new(),
-        };
+        let mut resolver = self.name_resolver();
         if let Some(resolution) = resolver.resolve_path(&path.modules, name, kind, at) {
             return match resolution {
                 Resolution::Foreign(name) => Err(at.not_covered(&format!("`{name}`"))),
@@ -168,6 +164,42 @@ impl<'a> TypeChecker<'a> {
             )));
         }
         Ok(found)
+    }
+
+    /// Whether the methods of a trait can be called at `at`, because the trait is declared or imported there.
+    pub(super) fn is_trait_in_scope(&self, wanted: Trait<'a>, at: SourcePosition) -> bool {
+        if wanted.is_library && module_of_trait(wanted).is_none() {
+            return true;
+        }
+        let mut resolver = self.name_resolver();
+        for module in self.items.modules_around(at) {
+            let is_found = resolver.has_trait(module.id, wanted, at);
+            // A block sees the traits around it, but a `mod` doesn't.
+            if is_found || module.name.is_some() {
+                return is_found;
+            }
+        }
+        resolver.has_trait(ROOT, wanted, at)
+    }
+
+    fn name_resolver(&self) -> NameResolver<'_, 'a> {
+        NameResolver {
+            items: &self.items,
+            types: &self.types,
+            import_stack: Vec::new(),
+        }
+    }
+}
+
+/// Returns the last name of the module that has a trait of the library, unless the prelude of `std` has the trait.
+fn module_of_trait(trait_ref: Trait<'_>) -> Option<&'static str> {
+    let name = trait_ref.library_name()?;
+    match name.trim_end_matches("Assign") {
+        "Add" | "Sub" | "Mul" | "Div" | "Rem" | "BitAnd" | "BitOr" | "BitXor" => Some("ops"),
+        "Debug" | "Display" => Some("fmt"),
+        "Hash" | "Hasher" => Some("hash"),
+        "FromStr" => Some("str"),
+        _ => None,
     }
 }
 
@@ -221,8 +253,8 @@ impl<'a> NameResolver<'_, 'a> {
     fn resolve_first_segment(&mut self, name: &'a str, kind: NameKind, at: SourcePosition) -> Option<Resolution<'a>> {
         match (name, kind) {
             ("crate", _) => return Some(Resolution::Module(ROOT)),
-            ("self", NameKind::Module) => return Some(Resolution::Module(self.enclosing_module(at, 0))),
-            ("super", _) => return Some(Resolution::Module(self.enclosing_module(at, 1))),
+            ("self", NameKind::Module) => return Some(Resolution::Module(self.items.enclosing_module(at, 0))),
+            ("super", _) => return Some(Resolution::Module(self.items.enclosing_module(at, 1))),
             ("std" | "core" | "alloc" | "kvs_zoo", NameKind::Module) => return Some(Resolution::ForeignModule(name)),
             _ => {}
         }
@@ -237,19 +269,10 @@ impl<'a> NameResolver<'_, 'a> {
         self.find_in_module(ROOT, name, kind)
     }
 
-    /// Returns the `mod` around a position, after going up `levels` times as `super` does.
-    fn enclosing_module(&self, at: SourcePosition, levels: usize) -> ModuleId {
-        self.items
-            .modules_around(at)
-            .filter(|module| module.name.is_some())
-            .nth(levels)
-            .map_or(ROOT, |module| module.id)
-    }
-
     /// Resolves `owner::name`.
     fn resolve_member(&mut self, owner: Resolution<'a>, name: &'a str, kind: NameKind) -> Option<Resolution<'a>> {
         match owner {
-            Resolution::Module(id) if name == "super" => Some(Resolution::Module(self.enclosing_module(id, 1))),
+            Resolution::Module(id) if name == "super" => Some(Resolution::Module(self.items.enclosing_module(id, 1))),
             Resolution::Module(id) => self.find_in_module(id, name, kind),
             Resolution::Definition(id) if !matches!(kind, NameKind::Module | NameKind::Type) => {
                 let variants = &self.items.definitions[id].syntax.variants;
@@ -283,8 +306,8 @@ impl<'a> NameResolver<'_, 'a> {
 
     /// Looks for a name in a module. The module's own items shadow named imports, which shadow glob imports.
     fn find_in_module(&mut self, id: ModuleId, name: &'a str, kind: NameKind) -> Option<Resolution<'a>> {
-        // Privacy is checked only for glob imports, where it affects what a name means. Other privacy errors
-        // are left to rustc.
+        // Privacy is checked only where it affects what a name means, as for glob imports. Other privacy errors are
+        // left to rustc.
         let glob = self
             .import_stack
             .last()
@@ -304,6 +327,36 @@ impl<'a> NameResolver<'_, 'a> {
             .chain(globs)
             .filter(|import| is_visible(import.at))
             .find_map(|import| self.follow_import(import, name, kind))
+    }
+
+    /// Whether a module declares a trait, or imports it under any name, in a way that is visible at `at`.
+    fn has_trait(&mut self, id: ModuleId, wanted: Trait<'a>, at: SourcePosition) -> bool {
+        let items = self.items;
+        let is_wanted = |resolution| matches!(resolution, Some(Resolution::Trait(found)) if found == wanted);
+        if is_wanted(items.get(id, wanted.name)) {
+            return items.is_visible(id, wanted.block.at, at);
+        }
+
+        self.types.charge_for_search(items.imports.len());
+        let mut imports = items.imports.iter().filter(|import| import.module == id);
+        imports.any(|import| {
+            let is_found = match &import.name {
+                Some(name) => is_wanted(self.follow_import(import, name, NameKind::Type)),
+                None => self.glob_has_trait(import, wanted),
+            };
+            is_found && items.is_visible(id, import.at, at)
+        })
+    }
+
+    fn glob_has_trait(&mut self, import: &'a Import, wanted: Trait<'a>) -> bool {
+        let has_trait = self.within_import(import, |resolver, prefix, last| {
+            match resolver.resolve_owner(prefix, last, import.at)? {
+                Resolution::Module(id) => Some(resolver.has_trait(id, wanted, import.at)),
+                Resolution::ForeignModule(module) => Some(module_of_trait(wanted) == Some(module)),
+                _ => None,
+            }
+        });
+        has_trait == Some(true)
     }
 
     /// Returns an item that the module itself defines, and its position.
@@ -334,6 +387,18 @@ impl<'a> NameResolver<'_, 'a> {
 
     /// Looks for a name through one import.
     fn follow_import(&mut self, import: &'a Import, name: &'a str, kind: NameKind) -> Option<Resolution<'a>> {
+        self.within_import(import, |resolver, prefix, last| match import.name {
+            Some(_) => resolver.resolve_path(prefix, last, kind, import.at),
+            None => resolver.follow_glob(prefix, last, name, kind, import.at),
+        })
+    }
+
+    /// Calls `search` with the path of an import, split before its last segment, unless that would run in a cycle.
+    fn within_import<T>(
+        &mut self,
+        import: &'a Import,
+        search: impl FnOnce(&mut Self, &'a [String], &'a str) -> Option<T>,
+    ) -> Option<T> {
         let is_open = self.import_stack.iter().any(|open| core::ptr::eq(*open, import));
         if is_open || !self.types.try_visit(self.import_stack.len().try_into().ok()?) {
             return None;
@@ -341,10 +406,7 @@ impl<'a> NameResolver<'_, 'a> {
 
         let (last, prefix) = import.path.split_last()?;
         self.import_stack.push(import);
-        let found = match import.name {
-            Some(_) => self.resolve_path(prefix, last, kind, import.at),
-            None => self.follow_glob(prefix, last, name, kind, import.at),
-        };
+        let found = search(self, prefix, last);
         self.import_stack.pop();
         found
     }

@@ -3,7 +3,8 @@
 //!
 //! A lookup first collects all visible functions with the right name as candidates, in the order that
 //! [`method_order`](super::method_order) defines. It then dereferences the receiver step by step (*autoderef*), and
-//! picks the first candidate whose `self` fits the receiver or a reference to it (*autoref*).
+//! picks the first candidate whose `self` fits the receiver or a reference to it (*autoref*). It passes over the
+//! candidates that [`method_scope`](super::method_scope) rules out.
 //!
 //! The *library* is the interpreter's own version of `std` and `kvs-zoo`. All other code is *user* code.
 
@@ -53,14 +54,19 @@ pub(super) enum LookupMode {
     MethodCall,
     /// `Type::name(…)`
     Path,
+    /// An operator or a `for` loop, which calls a method of the library, whatever user code defines.
+    Operator,
 }
 
 /// A function that a call may refer to, with fresh inference variables as its type arguments.
+#[derive(Clone)]
 struct MethodCandidate<'a> {
     instance: FnInstance<'a>,
     /// The type that this function can be called on. For `receiver.name(…)` it is the type of the `self` parameter, and
     /// for `Type::name(…)` it is `Self`.
     ty: Type,
+    /// Whether rustc would [consider](TypeChecker::is_considered) the function.
+    is_considered: bool,
 }
 
 /// The method that a lookup has chosen for a receiver.
@@ -98,10 +104,12 @@ impl<'a> TypeChecker<'a> {
             return Err(at.error("no method named `len` found for this iterator; write `.count()`"));
         }
 
-        let (callee, receiver) = self.lookup_method(receiver, &method.name, at).inspect_err(|_| {
-            self.suggest_for_method(receiver_syntax, &owner, method);
-            self.note_unknown_name(&method.name, at, Namespace::Members(&owner));
-        })?;
+        let (callee, receiver) = self
+            .lookup_method(receiver, &method.name, LookupMode::MethodCall, at)
+            .inspect_err(|_| {
+                self.suggest_for_method(receiver_syntax, &owner, method);
+                self.note_unknown_name(&method.name, at, Namespace::Members(&owner));
+            })?;
         let callee = self.with_turbofish(callee, method)?;
         // Solve pending trait bounds before checking the arguments, because they may determine a parameter's type. In
         // `map.get(key)`, for example, a bound ties the type of `key` to the map.
@@ -128,7 +136,7 @@ impl<'a> TypeChecker<'a> {
         operand: Option<TypedExpr<'a>>,
         at: SourcePosition,
     ) -> Result<TypedExpr<'a>> {
-        let (callee, receiver) = self.lookup_method(receiver, name, at)?;
+        let (callee, receiver) = self.lookup_method(receiver, name, LookupMode::Operator, at)?;
         self.solve_pending()?;
         let arguments = match (operand, &callee.parameters[1..]) {
             (None, []) => vec![receiver],
@@ -146,27 +154,50 @@ impl<'a> TypeChecker<'a> {
         at: SourcePosition,
     ) -> Result<Option<Callee<'a>>> {
         let candidates = self.collect_candidates(owner, name, LookupMode::Path, at)?;
-        let instance = self.pick_candidate(&candidates, &self.types.shallow_resolve(owner), LookupMode::Path)?;
+        let owner = self.types.shallow_resolve(owner);
+        let mut instance = self.pick_candidate(&considered(&candidates), &owner, LookupMode::Path)?;
+        if instance.is_none() {
+            instance = self.pick_candidate(&candidates, &owner, LookupMode::Path)?;
+        }
         instance.map(|instance| self.instantiate(instance)).transpose()
     }
 
     /// Looks up `receiver.name`, and returns the method with the code for its `self` argument.
-    ///
-    /// The receiver is dereferenced until a method fits. For a `&Vec<u8>`, the search goes on to `Vec<u8>` and `[u8]`.
     pub(super) fn lookup_method(
         &mut self,
-        mut receiver: TypedExpr<'a>,
+        receiver: TypedExpr<'a>,
         name: &str,
+        mode: LookupMode,
         at: SourcePosition,
     ) -> Result<(Callee<'a>, Expr)> {
-        let candidates = self.collect_candidates(&receiver.ty, name, LookupMode::MethodCall, at)?;
+        let mut candidates = self.collect_candidates(&receiver.ty, name, mode, at)?;
+        if candidates.iter().any(|candidate| !candidate.is_considered) {
+            // A search uses up its receiver, so try these on a stand-in.
+            let considered = considered(&candidates);
+            let stand_in = TypedExpr::temporary(Expr::UNIT, receiver.ty.clone());
+            if self.search_method(stand_in, &considered, name, at).is_ok() {
+                candidates = considered;
+            }
+        }
+        let (instance, receiver) = self.search_method(receiver, &candidates, name, at)?;
+        Ok((self.instantiate(instance)?, receiver))
+    }
+
+    /// Dereferences the receiver until a candidate fits. For a `&Vec<u8>`, the search goes on to `Vec<u8>` and `[u8]`.
+    fn search_method(
+        &mut self,
+        mut receiver: TypedExpr<'a>,
+        candidates: &[MethodCandidate<'a>],
+        name: &str,
+        at: SourcePosition,
+    ) -> Result<(FnInstance<'a>, Expr)> {
         // If no method is found, the error names the receiver's type without its references: `Vec<u8>` for a
         // `&Vec<u8>`, even though the search goes on to `[u8]`.
         let mut reported_type = None;
         let mut is_stored_range = false;
         let pick = loop {
             let ty = self.resolve_type(&receiver.ty, at)?;
-            if let Some(pick) = self.pick_with_autoref(&candidates, &ty)? {
+            if let Some(pick) = self.pick_with_autoref(candidates, &ty)? {
                 break pick;
             }
 
@@ -174,7 +205,7 @@ impl<'a> TypeChecker<'a> {
                 reported_type.get_or_insert(ty.clone());
             }
             is_stored_range |= ty.head == RANGE && receiver.base != PlaceBase::Temporary;
-            let Some(next) = self.autoderef_step(receiver, &ty, &candidates, at)? else {
+            let Some(next) = self.autoderef_step(receiver, &ty, candidates, at)? else {
                 return Err(self.missing_item_error(&reported_type.unwrap_or(ty), "method", name, at));
             };
             receiver = next;
@@ -189,7 +220,7 @@ impl<'a> TypeChecker<'a> {
             Some(mutability) => receiver = self.borrow(receiver, mutability, at)?,
             None => self.consume(&receiver),
         }
-        Ok((self.instantiate(pick.instance)?, receiver.expr))
+        Ok((pick.instance, receiver.expr))
     }
 
     /// Picks a method whose `self` has the type `ty`, `&ty` or `&mut ty`, in that order of preference.
@@ -202,8 +233,21 @@ impl<'a> TypeChecker<'a> {
             if let Some(instance) = self.pick_candidate(candidates, &self_type, LookupMode::MethodCall)? {
                 return Ok(Some(MethodPick { instance, autoref }));
             }
+            if autoref.is_none() && self.is_consumed_as_iterator(candidates, ty) {
+                break;
+            }
         }
         Ok(None)
+    }
+
+    /// Whether `ty` is an iterator in Rust, and `Iterator` has a candidate that takes `self` by value. That comes
+    /// before any user method that borrows `self`, although only the next [step](Self::autoderef_step) finds it.
+    fn is_consumed_as_iterator(&mut self, candidates: &[MethodCandidate<'a>], ty: &Type) -> bool {
+        let is_of_user = |candidate: &MethodCandidate<'a>| !candidate.instance.function.is_library;
+        let consumes = |candidate: &MethodCandidate<'a>| !is_of_user(candidate) && candidate.ty.head == ITERATOR;
+        candidates.iter().any(is_of_user)
+            && candidates.iter().any(consumes)
+            && (ty.head == RANGE || self.is_user_iterator(ty))
     }
 
     /// Returns the next receiver to try when no method fits `receiver` of type `ty`, or `None` if the search is over.
@@ -255,8 +299,14 @@ impl<'a> TypeChecker<'a> {
         mode: LookupMode,
         at: SourcePosition,
     ) -> Result<Vec<MethodCandidate<'a>>> {
+        let functions = self.functions_to_try(owner, name, mode);
+        // Only the file that the reader edits has scopes, and the library's own functions never hide each other.
+        let is_contested = at != SourcePosition::HIDDEN
+            && functions.len() > 1
+            && functions.iter().any(|function| !function.is_library);
+
         let mut candidates = Vec::new();
-        for function in self.functions_to_try(owner, name, mode) {
+        for function in functions {
             let instance = self.fresh_instance(function, at);
             let scope = self.scope_of(&instance)?;
             let ty = match scope.parameter("Self") {
@@ -266,7 +316,12 @@ impl<'a> TypeChecker<'a> {
                     self.lower_type(receiver_type, &scope, 0)?
                 }
             };
-            candidates.push(MethodCandidate { instance, ty });
+            let is_considered = !is_contested || self.is_considered(function, owner, at);
+            candidates.push(MethodCandidate {
+                instance,
+                ty,
+                is_considered,
+            });
         }
         Ok(candidates)
     }
@@ -348,34 +403,19 @@ impl<'a> TypeChecker<'a> {
         Ok(true)
     }
 
-    /// Chooses a method when several traits have one that fits. rustc would take the trait that is in scope, but the
-    /// checker only knows that a trait is in scope if the current `impl` or a type parameter's bound names it. Fails
-    /// unless exactly one such trait fits.
+    /// Chooses a method when several traits have one that fits. A type parameter's bound comes first, and for other
+    /// types the current `impl`. Fails unless exactly one such trait fits.
     fn break_tie<'c>(&self, fitting: &[&'c MethodCandidate<'a>], ty: &Type) -> Result<&'c MethodCandidate<'a>> {
-        let is_current = |block| {
-            self.body
-                .scope
-                .block
-                .is_some_and(|current| core::ptr::eq(current, block))
+        let preferred = match self.parameter_behind(ty) {
+            Some(parameter) => self.bounds_on(parameter),
+            None => Vec::from_iter(self.current_trait()),
         };
-        let current = self
-            .items
-            .impls
-            .iter()
-            .find(|known| is_current(known.block.syntax))
-            .map(|known| known.trait_ref);
-        let is_in_scope = |trait_ref: Trait<'a>| {
-            if self.is_generic(ty) {
-                self.is_assumed(trait_ref)
-            } else {
-                Some(trait_ref) == current || is_current(trait_ref.block)
-            }
-        };
+        let is_preferred = |trait_ref| preferred.contains(&trait_ref);
 
-        let mut in_scope = fitting
+        let mut chosen = fitting
             .iter()
-            .filter(|candidate| Trait::declaring(candidate.instance.function).is_some_and(is_in_scope));
-        match (in_scope.next(), in_scope.next()) {
+            .filter(|candidate| Trait::declaring(candidate.instance.function).is_some_and(is_preferred));
+        match (chosen.next(), chosen.next()) {
             (Some(only), None) => Ok(only),
             _ => {
                 let FnInstance { function, at, .. } = fitting[0].instance;
@@ -386,6 +426,12 @@ impl<'a> TypeChecker<'a> {
             }
         }
     }
+}
+
+/// Returns the candidates that rustc would consider.
+fn considered<'a>(candidates: &[MethodCandidate<'a>]) -> Vec<MethodCandidate<'a>> {
+    let all = candidates.iter();
+    all.filter(|candidate| candidate.is_considered).cloned().collect()
 }
 
 /// Whether the `Self` of a function is a type parameter, as in a trait or in one of the library's `impl<T> T` blocks.

@@ -12,7 +12,7 @@ use alloc::vec::Vec;
 use super::TypeChecker;
 use super::items::{ItemRef, Trait};
 use super::method::LookupMode;
-use super::types::{Type, TypeHead};
+use super::types::Type;
 use crate::syntax::{Function, FunctionKind, ImplKind};
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -36,6 +36,7 @@ impl<'a> TypeChecker<'a> {
             .items
             .functions_named(name)
             .filter(|function| mode == LookupMode::Path || function.syntax.kind == FunctionKind::Method)
+            .filter(|function| mode != LookupMode::Operator || function.is_library)
             .filter(|function| self.is_visible_method(*function, is_generic))
             .collect();
 
@@ -43,12 +44,19 @@ impl<'a> TypeChecker<'a> {
         if !is_generic || !has_user_function {
             return self.ordered_by_kind(&functions, INHERENT_BEFORE_TRAIT);
         }
-        if functions.iter().any(|function| self.is_from_user_bound(*function)) {
-            // A bound such as `T: Shape` provides the method, so ignore the library's methods of the same name.
-            functions.retain(|function| !function.is_library);
+        let bounds = self
+            .parameter_behind(owner)
+            .map_or(Vec::new(), |parameter| self.bounds_on(parameter));
+        let is_from_bound = |function| Trait::declaring(function).is_some_and(|trait_ref| bounds.contains(&trait_ref));
+        if functions
+            .iter()
+            .any(|function| !function.is_library && is_from_bound(*function))
+        {
+            // A bound such as `T: Shape` provides the method, so ignore the library's other methods of the same name.
+            functions.retain(|function| !function.is_library || is_from_bound(*function));
             return self.ordered_by_kind(&functions, INHERENT_BEFORE_TRAIT);
         }
-        // The method may come from a supertrait of a bound, so try traits first. The library's inherent methods remain
+        // The method may come from a blanket `impl`, so try traits first. The library's inherent methods remain
         // candidates, because they stand in for the methods of the trait `Iterator`.
         self.ordered_by_kind(&functions, TRAIT_BEFORE_INHERENT)
     }
@@ -72,11 +80,6 @@ impl<'a> TypeChecker<'a> {
             ImplKind::Inherent => self.body.is_entry || !(is_called_by_library || is_generic),
             ImplKind::Trait { .. } => !is_called_by_library,
         }
-    }
-
-    /// Whether `function` is declared by a user trait that a bound of the current function names.
-    fn is_from_user_bound(&self, function: ItemRef<'a, Function>) -> bool {
-        Trait::declaring(function).is_some_and(|trait_ref| !trait_ref.is_library && self.is_assumed(trait_ref))
     }
 
     /// Arranges `functions` in the order of `kinds`. Functions of the same kind keep their order.
@@ -107,7 +110,6 @@ impl<'a> TypeChecker<'a> {
 
     /// Whether a type is a type parameter, or a reference to one.
     pub(super) fn is_generic(&self, ty: &Type) -> bool {
-        let ty = self.types.shallow_resolve(ty);
-        ty.parameter.is_some() || (matches!(ty.head, TypeHead::Reference(_)) && self.is_generic(ty.inner()))
+        self.parameter_behind(ty).is_some()
     }
 }

@@ -41,6 +41,7 @@ mod lookup;
 mod lowering;
 mod method;
 mod method_order;
+mod method_scope;
 mod moves;
 mod operator;
 mod path;
@@ -57,7 +58,7 @@ mod writeback;
 use alloc::vec::Vec;
 
 use self::bounds::Obligation;
-use self::closure::ClosureScope;
+use self::closure::{ClosureScope, EarlyCapture};
 pub(crate) use self::editor::{CheckMode, EditorAnalysis};
 use self::items::{ItemRef, Items};
 use self::jump::JumpTarget;
@@ -140,6 +141,8 @@ struct Body<'a> {
     targets: Vec<JumpTarget<'a>>,
     /// The closures that enclose the current expression, innermost last.
     closures: Vec<ClosureScope>,
+    /// The values that Rust would take out of variables which a closure shares with this function.
+    shared_captures: Vec<EarlyCapture>,
     /// Whether the current branch always jumps away before it reaches this point.
     diverges: bool,
     /// Whether the checker has skipped a statement because of an error.

@@ -177,8 +177,8 @@ pub(super) struct MoveTracker {
     places: Vec<TrackedPlace>,
     move_outs: Vec<MoveOut>,
     uses: Vec<SuspectUse>,
-    /// The variable that each assignment so far has written to.
-    assignments: Vec<Slot>,
+    /// The place in a variable that each assignment so far has written to.
+    assignments: Vec<PlaceId>,
 }
 
 /// Methods that create and name places, such as `x`, `x.field` and `*x`. `None` stands for a place that isn't tracked.
@@ -292,6 +292,19 @@ impl MoveTracker {
         }))
     }
 
+    /// Returns the variable that a place is, or is a part of.
+    pub(super) fn variable_of(&self, place: PlaceId) -> Option<Slot> {
+        match self.places[place].root {
+            PlaceRoot::Variable(slot) => Some(slot),
+            PlaceRoot::Reference(_) | PlaceRoot::Index(_) => None,
+        }
+    }
+
+    /// Whether a place is anything less than a whole variable.
+    pub(super) fn is_part(&self, place: PlaceId) -> bool {
+        !self.places[place].path.as_ref().is_some_and(PlacePath::is_variable)
+    }
+
     /// Returns the name of a place in backticks for an error message, or [`UNNAMED_PLACE`] if it has no name.
     pub(super) fn quoted_name(&self, place: Option<PlaceId>) -> String {
         match place {
@@ -333,15 +346,19 @@ impl MoveTracker {
     /// Records an assignment, which makes a moved place and all of its parts usable again.
     pub(super) fn note_assignment(&mut self, place: PlaceId) {
         let assigned = &self.places[place];
-        if let PlaceRoot::Variable(slot) = assigned.root
-            && self.moved.is_reachable()
-        {
+        if self.variable_of(place).is_some() && self.moved.is_reachable() {
             self.moved.retain(|&id| {
                 let moved = &self.places[self.move_outs[id].place];
                 !assigned.contains(moved)
             });
-            self.assignments.push(slot);
+            self.assignments.push(place);
         }
+    }
+
+    /// Whether an assignment further down in the function overwrites a place.
+    pub(super) fn is_assigned_later(&self, place: PlaceId) -> bool {
+        let overwrites = |&assigned: &PlaceId| assigned > place && self.places[assigned].contains(&self.places[place]);
+        self.assignments.iter().any(overwrites)
     }
 
     /// Returns the current moves, and marks the code that follows as unreachable, as it is after a jump.
@@ -376,9 +393,10 @@ impl MoveTracker {
     pub(super) fn note_back_edge(&mut self, start: &MoveSnapshot) {
         for &id in self.moved.since(start) {
             let place = self.move_outs[id].place;
-            if let PlaceRoot::Variable(slot) = self.places[place].root
+            let mut assignments = self.assignments[start.assignments..].iter();
+            if let Some(slot) = self.variable_of(place)
                 && slot < start.slots
-                && !self.assignments[start.assignments..].contains(&slot)
+                && !assignments.any(|&assigned| self.variable_of(assigned) == Some(slot))
             {
                 self.uses.push(SuspectUse {
                     place,
@@ -394,6 +412,7 @@ impl TypeChecker<'_> {
     /// Records a move out of `place`, which stays pending until [`MoveTracker::commit_pending`].
     pub(super) fn add_pending_move(&mut self, place: Option<PlaceId>, ty: &Type) {
         let Some(place) = place else { return };
+        self.capture_by_value(place, ty);
         let tracker = &mut self.body.moves;
         let is_harmless = match self.types.head(ty) {
             // Don't track types that are or may be `Copy`. That includes closures and ranges, whose types here don't

@@ -55,7 +55,9 @@ impl<'a> TypeChecker<'a> {
         let closure = Closure {
             first_argument: 0,
             slots,
-            captures: Some(Vec::new()),
+            captures: Vec::new(),
+            shares_frame: false,
+            consumes_captures: false,
             body,
         };
         Ok(TypedExpr::temporary(

@@ -39,6 +39,11 @@ impl PlacePath {
         path
     }
 
+    /// Whether this is the path of a whole variable.
+    pub(super) fn is_variable(&self) -> bool {
+        self.projections.is_empty()
+    }
+
     /// Whether this path equals or extends `base`, as `entry.op` extends `entry`.
     pub(super) fn starts_with(&self, base: &Self) -> bool {
         self.variable == base.variable && self.projections.starts_with(&base.projections)

@@ -124,7 +124,7 @@ impl<'a> Machine<'a> {
     /// Creates a closure, and returns its handle.
     pub(super) fn new_closure(&mut self, code: &'a Closure) -> TrapResult<Value> {
         let mut captured = Vec::new();
-        for &slot in code.captures.iter().flatten() {
+        for &slot in &code.captures {
             captured.push(self.variable(slot)?.clone());
         }
         self.fuel.burn(captured.len())?;
@@ -139,7 +139,7 @@ impl<'a> Machine<'a> {
     pub(super) fn call_closure(&mut self, handle: ClosureId, arguments: &[Value]) -> TrapResult<Value> {
         let ClosureInstance { code, parent_frame, .. } = *self.closures.get(handle).ok_or_else(Trap::invalid)?;
         let top = self.stack.len();
-        let has_own_frame = code.captures.is_some();
+        let has_own_frame = !code.shares_frame;
         let frame = if has_own_frame {
             self.new_frame(top, code.slots)?
         } else {
@@ -152,11 +152,17 @@ impl<'a> Machine<'a> {
             .ok_or_else(Trap::invalid)?
             .clone_from_slice(arguments);
 
+        // The clones of a closure share its handle, and each of them must start with the same values.
+        let unconsumed = code.consumes_captures.then(|| self.closures[handle].captured.clone());
+
         // Swap the captured values into the frame and back out afterward, so that the next call sees any changes that
         // the body makes to them.
         self.swap_captured(handle, frame);
         let result = self.run_body(frame, &code.body);
         self.swap_captured(handle, frame);
+        if let Some(captured) = unconsumed {
+            self.closures[handle].captured = captured;
+        }
 
         if has_own_frame {
             self.is_running[frame.id] = false;
@@ -168,7 +174,7 @@ impl<'a> Machine<'a> {
     /// Swaps a closure's captured values into their slots in `frame` before a call, and back out afterward.
     fn swap_captured(&mut self, handle: ClosureId, frame: StackFrame) {
         let ClosureInstance { code, captured, .. } = &mut self.closures[handle];
-        for (slot, copy) in code.captures.iter().flatten().zip(captured) {
+        for (slot, copy) in code.captures.iter().zip(captured) {
             core::mem::swap(&mut self.stack[frame.start + slot], copy);
         }
     }

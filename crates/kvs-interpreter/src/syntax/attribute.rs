@@ -6,10 +6,10 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
-use super::SourceOrigin;
 use super::lexer::TokenKind;
 use super::parser::Parser;
 use super::types::PathStyle;
+use super::{ROOT, SourceOrigin, Visibility};
 use crate::error::Result;
 
 /// The attributes that don't change what a program does.
@@ -66,6 +66,7 @@ pub(super) struct Attributes {
     pub(super) is_public: bool,
     /// Whether the item is marked `pub`, with or without a restriction such as `(crate)`.
     pub(super) has_pub: bool,
+    pub(super) visibility: Visibility,
     /// Whether conditional compilation removes the item.
     pub(super) is_disabled: bool,
     pub(super) is_test: bool,
@@ -86,12 +87,31 @@ impl Parser<'_> {
         }
 
         attributes.has_pub = self.eat("pub");
-        // Skip a restriction such as `(crate)`, but not the type of a tuple field, as in `struct A(pub (u8, u8))`.
-        if attributes.has_pub && matches!(self.look_ahead(1).text, "crate" | "super" | "self" | "in") && self.eat("(") {
-            self.skip_past(")");
+        if attributes.has_pub {
+            attributes.visibility = self.parse_restriction()?;
         }
         attributes.is_public = attributes.has_pub || self.file.origin != SourceOrigin::Library;
         Ok(attributes)
+    }
+
+    /// Parses what may follow a `pub`, such as `(crate)`.
+    fn parse_restriction(&mut self) -> Result<Visibility> {
+        // The parenthesis may also begin the type of a tuple field, as in `struct A(pub (u8, u8))`.
+        if !self.is_at("(") || !matches!(self.look_ahead(1).text, "crate" | "super" | "self" | "in") {
+            return Ok(Visibility::Crate);
+        }
+        self.advance();
+        self.eat("in");
+        let module = self.advance();
+        let is_last = self.is_at(")");
+        self.skip_past(")");
+        match module.text {
+            "self" if is_last => Ok(Visibility::Private),
+            "super" if is_last => Ok(Visibility::Parent),
+            // At the top of a file, each restriction allows the whole file.
+            _ if is_last || self.module == ROOT => Ok(Visibility::Crate),
+            _ => Err(module.at.not_covered("`pub(in …)` in a module; write `pub(crate)`")),
+        }
     }
 
     /// Parses the attributes of a field, a variant, a parameter or a match arm. Fails on a `cfg` whose condition is

@@ -5,6 +5,7 @@
 //! can name them, and methods that the interpreter never runs are skipped.
 
 use alloc::sync::Arc;
+use alloc::vec::Vec;
 
 use super::lexer::TokenKind;
 use super::parser::Parser;
@@ -67,10 +68,12 @@ impl Parser<'_> {
             constraint: Type::new(at, TypeKind::Path(path)),
         });
 
-        // Supertraits can be ignored, because generic code is only checked with concrete types.
-        if self.eat(":") {
-            self.parse_bounds()?;
-        }
+        // Supertraits only decide which methods generic code calls. They aren't checked as bounds.
+        let supertraits = if self.eat(":") {
+            self.parse_bounds()?
+        } else {
+            Vec::new()
+        };
         self.parse_where_clause(&mut generics)?;
         self.parse_members(Impl {
             at,
@@ -80,6 +83,7 @@ impl Parser<'_> {
                 name,
                 module: self.module,
                 is_public,
+                supertraits,
             },
         })
     }
@@ -180,7 +184,9 @@ impl Parser<'_> {
             if self.is_at("type") {
                 self.parse_associated_type(&block)?;
             } else {
+                let start = self.position();
                 self.parse_method(&block, attributes.is_public)?;
+                self.record_visibility(start, attributes.visibility);
             }
         }
         Ok(())

@@ -10,7 +10,7 @@ use core::mem::replace;
 use super::attribute::Attributes;
 use super::lexer::TokenKind;
 use super::parser::Parser;
-use super::{File, FixedItem, Import, Module, ROOT, SourceOrigin, TestFn};
+use super::{File, FixedItem, Import, Module, PublicItem, ROOT, SourceOrigin, TestFn, Visibility};
 use crate::error::{Error, Result, SourcePosition, SourceSpan};
 
 /// The maximum number of imports in a file. It is limited because name lookup searches them linearly.
@@ -47,7 +47,7 @@ impl Parser<'_> {
         }
 
         let start = self.position();
-        let has_pub = attributes.has_pub;
+        let visibility = attributes.visibility;
         match self.peek().text {
             "use" => self.parse_import()?,
             "mod" => self.parse_module()?,
@@ -62,10 +62,19 @@ impl Parser<'_> {
         }
 
         self.module_has_items = true;
-        if has_pub {
-            self.file.public_items.push((self.module, self.span_since(start)));
-        }
+        self.record_visibility(start, visibility);
         Ok(true)
+    }
+
+    /// Records the visibility of the item or the method that began at `start`, and ends here.
+    pub(super) fn record_visibility(&mut self, start: SourcePosition, visibility: Visibility) {
+        if visibility != Visibility::Private {
+            self.file.public_items.push(PublicItem {
+                module: self.module,
+                span: self.span_since(start),
+                visibility,
+            });
+        }
     }
 
     /// Skips the next item if a `cfg` disables it. Returns whether the item was skipped.

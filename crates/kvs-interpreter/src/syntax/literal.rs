@@ -80,9 +80,10 @@ impl Parser<'_> {
 fn unescape(literal: &str, at: SourcePosition) -> Result<String> {
     let literal = literal.strip_prefix('b').unwrap_or(literal);
     let quoted = literal.trim_start_matches('r').trim_matches('#');
-    let content = &quoted[1..quoted.len() - 1];
+    // rustc reads the line endings of Windows as `\n`.
+    let content = quoted[1..quoted.len() - 1].replace("\r\n", "\n");
     if literal.starts_with('r') {
-        return Ok(content.into());
+        return Ok(content);
     }
 
     let mut text = String::new();

@@ -79,6 +79,22 @@ fn unsupported_changes_in_place_are_refused() {
 }
 
 #[test]
+fn closure_that_shares_a_variable_cannot_take_from_it() {
+    // A part is moved, and another is borrowed.
+    assert_unsupported("let mut p = (0, vec![1]); let f = || { p.0 += 1; p.1 }; p.1 = vec![]; f()");
+    // The type is known only after the closure.
+    assert_unsupported("let mut o = None; let f = |x| { o = Some(x); o }; o = None; f(vec![1]);");
+    assert_unsupported("let mut r = 0..1; let f = || { r = 1..2; r }; r = 5..6; f();");
+    assert_unsupported("let mut v = vec![1]; let f = || { v.push(2); move || v.len() }; v = vec![]; f()()");
+    assert_unsupported("let mut n = 0; let mut p = (&1, 0); let mut f = || n += *p.0; p.0 = &5; f();");
+}
+
+#[test]
+fn visibility_in_a_named_module_is_refused() {
+    assert_unsupported("mod a { mod b { pub(in crate::a) fn f() {} } }");
+}
+
+#[test]
 fn reversing_a_stepped_range_is_refused() {
     assert_unsupported("(0..5).step_by(2).rev().next()");
 }

@@ -9,8 +9,8 @@ use alloc::vec::Vec;
 
 use kvs_process::options::OptionValue;
 
-use super::{Alias, Definition, Function, Impl, ImplKind, Import, Module, ModuleId, ROOT};
-use crate::error::{Error, Result, SourcePosition, SourceSpan};
+use super::{Alias, Definition, Function, Impl, ImplKind, Import, Module, PublicItem, ROOT};
+use crate::error::{Error, Result, SourcePosition};
 
 /// Where a source file comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -37,8 +37,7 @@ pub(crate) struct File {
     /// The modules. A nested module comes before its parent.
     pub(crate) modules: Vec<Module>,
     pub(crate) imports: Vec<Import>,
-    /// The module and the span of each item that is marked `pub`.
-    pub(crate) public_items: Vec<(ModuleId, SourceSpan)>,
+    pub(crate) public_items: Vec<PublicItem>,
     /// The entries of the `rules!` and `options!` macros.
     pub(crate) settings: Vec<SettingDecl>,
     /// The items that the reader may not change when editing an existing store, such as `fn status`.

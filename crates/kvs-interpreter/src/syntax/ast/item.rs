@@ -27,6 +27,25 @@ pub(crate) struct Module {
     pub(crate) span: SourceSpan,
 }
 
+/// An item or a method that code outside its module may use.
+pub(crate) struct PublicItem {
+    pub(crate) module: ModuleId,
+    pub(crate) span: SourceSpan,
+    pub(crate) visibility: Visibility,
+}
+
+/// The code that may use an item.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub(crate) enum Visibility {
+    /// The code inside the item's `mod`.
+    #[default]
+    Private,
+    /// The code inside the parent of the item's `mod`: `pub(super)`.
+    Parent,
+    /// All code of the file.
+    Crate,
+}
+
 /// A single name or glob that a `use` imports.
 pub(crate) struct Import {
     pub(crate) at: SourcePosition,
@@ -189,6 +208,7 @@ pub(crate) enum ImplKind {
         module: ModuleId,
         /// Whether user code may implement the trait.
         is_public: bool,
+        supertraits: Vec<Type>,
     },
 }
 

@@ -14,8 +14,8 @@ use alloc::boxed::Box;
 pub(crate) use self::expression::{Arm, BlockLines, Closure, ExprKind, Operator, PatternKind, Statement};
 pub(crate) use self::file::{File, FixedItem, SettingDecl, SourceOrigin, TestFn};
 pub(crate) use self::item::{
-    Alias, Bound, Definition, Field, Function, FunctionKind, Generics, Impl, ImplKind, Import, Module, ModuleId, ROOT,
-    Variant,
+    Alias, Bound, Definition, Field, Function, FunctionKind, Generics, Impl, ImplKind, Import, Module, ModuleId,
+    PublicItem, ROOT, Variant, Visibility,
 };
 pub(crate) use self::types::{Mutability, Path, PathOwner, PathRoot, PathSegment, TypeKind};
 use crate::error::{SourcePosition, SourceSpan};

@@ -56,3 +56,87 @@ same_as_rustc! { iterator_calls_its_closure_lazily:
         seen
     }
 }
+
+same_as_rustc! { closure_that_changes_and_moves_a_variable_owns_it:
+    {
+        let mut closures = vec![];
+        for n in 0..3 {
+            let mut list = vec![n];
+            closures.push(|| { list.push(9); list });
+        }
+        closures.into_iter().map(|f| f()).collect::<Vec<_>>()
+    }
+    {
+        let mut list = vec![1];
+        let f = || { list.push(2); list };
+        list = vec![7];
+        (f(), list)
+    }
+    {
+        fn later(mut list: Vec<u8>) -> impl FnOnce() -> Vec<u8> { || { list.push(2); list } }
+        later(vec![1])()
+    }
+    {
+        let mut list = vec![1];
+        let f = || { list.push(2); list };
+        (f.clone()(), f())
+    }
+    {
+        let mut list = vec![1];
+        let f = || { (2..4).for_each(|n| list.push(n)); list };
+        list = vec![];
+        (f(), list)
+    }
+}
+
+same_as_rustc! { closure_that_changes_one_variable_takes_the_others_when_it_is_created:
+    {
+        let mut calls = 0;
+        let mut list = vec![1];
+        let f = || { calls += 1; list };
+        list = vec![7];
+        (f(), list, calls)
+    }
+    {
+        let mut sum = 0;
+        let mut number = &1;
+        let mut f = || sum += *number;
+        number = &5;
+        f();
+        (sum, *number)
+    }
+    {
+        let mut sum = 0;
+        let mut previous = None;
+        for number in &[1, 10, 100] {
+            Option::map(previous, |mut f| call(&mut f));
+            previous = Some(|| sum += *number);
+        }
+        fn call(f: &mut impl FnMut()) { f() }
+        sum
+    }
+    {
+        let mut calls = 0;
+        let entry = (vec![1], 2);
+        let list = None.unwrap_or_else(|| { calls += 1; entry.0 });
+        (list, entry.1, calls)
+    }
+}
+
+same_as_rustc! { closure_borrows_a_copied_variable_that_it_changes:
+    {
+        let mut pair = (1, 2);
+        let mut f = || { pair.0 += 1; pair };
+        (f(), f(), pair)
+    }
+}
+
+same_as_rustc! { write_to_another_field_survives_the_call:
+    {
+        let mut sum = 0;
+        let mut pair = (1, 2);
+        let mut f = |other: &mut i32| { sum += pair.0; *other = 7 };
+        f(&mut pair.1);
+        (sum, pair)
+    }
+}

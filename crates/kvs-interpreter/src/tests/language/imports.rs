@@ -155,6 +155,13 @@ same_as_rustc! { glob_imports_only_what_is_visible:
         }
         a::b::g()
     }
+    {
+        mod a {
+            pub mod b { pub(super) fn f() -> u8 { 1 } }
+        }
+        fn f() -> u8 { 2 }
+        { use a::b::*; f() }
+    }
 }
 
 same_as_rustc! { own_name_hides_that_of_the_prelude:

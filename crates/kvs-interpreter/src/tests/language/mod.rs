@@ -7,6 +7,7 @@ mod generics;
 mod imports;
 mod inference;
 mod integers;
+mod methods;
 mod patterns;
 mod references;
 mod traits;

@@ -136,3 +136,11 @@ same_as_rustc! { numbers_are_parsed:
     { ["-128", "-129", "--1", "128"].map(|s| i8::from_str(s).map_err(|e| format!("{e:?} {:?}", e.kind()))) }
     { u32::from_str_radix("fF", 16).ok() }
 }
+
+/// The Rust Reference, "Input format": each CR that an LF follows is dropped before the text is split into tokens.
+#[test]
+fn line_endings_of_windows_become_line_feeds_in_a_literal() {
+    let found = crate::tests::interpret("(\"a\r\nb\", r\"c\r\nd\", \"e\\r\r\n\")").unwrap();
+
+    assert_eq!(found, postcard::to_allocvec(&("a\nb", "c\nd", "e\r\n")).unwrap());
+}
