@@ -3,7 +3,7 @@
 // Readers see the poster until the element is loaded, in print, and if scripts are off. kvs-lesson/src/poster draws it.
 import { createHash } from "node:crypto";
 import { existsSync, readFileSync, readdirSync, writeFileSync } from "node:fs";
-import { dirname, join, posix } from "node:path";
+import { dirname, join, posix, sep } from "node:path";
 import { findTags } from "../package/html-tags.js";
 import { FileElsewhere, startOfTag } from "../package/tag-start.js";
 
@@ -21,7 +21,7 @@ const posters = new Map();
 const styleSheet = writeStyleSheet();
 const counts = { played: 0, unplayed: 0 };
 for (const page of readdirSync(folder, { recursive: true })) {
-  if (/\.html?$/i.test(page)) addStills(page);
+  if (/\.html?$/i.test(page)) addStills(page.replaceAll(sep, "/"));
 }
 console.log(`tags played: ${counts.played}${counts.unplayed > 0 ? `; tags not played: ${counts.unplayed}` : ""}`);
 

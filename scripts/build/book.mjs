@@ -4,6 +4,7 @@ import { readFileSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { chapters } from "./chapters.mjs";
 import { CHECKSUM } from "./files.mjs";
+import { pathsBelow } from "./paths.mjs";
 import { withPreview } from "./previews.mjs";
 import { withReportAddress } from "./reports.mjs";
 
@@ -22,7 +23,7 @@ const ASSET_NAME = /(?<=<(?:link|script) [^>]*\.\.\/)[\w.]+(?=")/g;
 export function completeBook(dist, site) {
   const assets = readdirSync(dist).filter((name) => CHECKSUM.test(name));
   const namesWithChecksum = new Map(assets.map((name) => [name.replace(CHECKSUM, ""), name]));
-  for (const page of readdirSync(join(dist, "book"), { recursive: true })) {
+  for (const page of pathsBelow(join(dist, "book"))) {
     if (!page.endsWith(".html") || page === "toc.html") continue;
 
     const path = `book/${page}`;

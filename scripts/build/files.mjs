@@ -1,9 +1,10 @@
 // Produces the files of the playground. `collect` bundles the scripts and gathers the styles and fonts, `withChecksum`
 // renames them for caching, and `serviceWorker` makes them available offline.
 import { createHash } from "node:crypto";
-import { readFileSync, readdirSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { bookPages } from "./contents.mjs";
+import { pathsBelow } from "./paths.mjs";
 import { styles } from "./styles.mjs";
 import { esbuild, packages, read, root, run } from "./tools.mjs";
 
@@ -63,7 +64,7 @@ const virtualModule = (path, contents) => ({
  * a comment says otherwise.
  */
 function attacks() {
-  const paths = readdirSync(join(root, "book/src/scenes"), { recursive: true }).filter((path) => path.endsWith(".kvs"));
+  const paths = pathsBelow(join(root, "book/src/scenes")).filter((path) => path.endsWith(".kvs"));
   const scenes = paths.sort().map((path) => read(`book/src/scenes/${path}`));
   return scenes.filter((scene) => /^zoo .*=off/m.test(scene) && !scene.includes("# no attack:")).join("\f");
 }

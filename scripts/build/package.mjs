@@ -2,6 +2,7 @@
 import { readdirSync } from "node:fs";
 import { basename, join } from "node:path";
 import { CHECKSUM, bundle } from "./files.mjs";
+import { pathsBelow } from "./paths.mjs";
 import { GALLERY, startProgram } from "./stills.mjs";
 import { esbuild, read, readFiles, root, run, writeFiles } from "./tools.mjs";
 
@@ -42,7 +43,7 @@ function addBuiltFiles(files, dist) {
 
 /** Adds the book's scenes and stores, for authors to adapt. `files` must already contain the program. */
 async function addExamples(files) {
-  for (const name of readdirSync(join(root, SCENES), { recursive: true })) {
+  for (const name of pathsBelow(join(root, SCENES))) {
     if (/\.(kvs|rs)$/.test(name)) files.set(`scenes/${name}`, read(`${SCENES}/${name}`));
   }
   for (const [name, contents] of readFiles(join(root, LATTICES))) files.set(`stores/lattices/${name}`, contents);

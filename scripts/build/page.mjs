@@ -3,19 +3,20 @@
 // the search index and the pictures.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { appendFileSync, copyFileSync, readFileSync, readdirSync, rmSync, writeFileSync } from "node:fs";
-import { join, relative, resolve } from "node:path";
+import { appendFileSync, copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { completeBook } from "./book.mjs";
 import { collect, excerpts, serviceWorker, withChecksum } from "./files.mjs";
 import { licenses } from "./licenses.mjs";
+import { crateFolder, pathsBelow, withoutVerbatimPrefix } from "./paths.mjs";
 import { previews, withPreview } from "./previews.mjs";
 import { withReportAddress } from "./reports.mjs";
 import { searchIndex } from "./search.mjs";
 import { gallery, startProgram, stills } from "./stills.mjs";
 import { readFiles, root, run, writeFiles } from "./tools.mjs";
 
-const dist = process.env.TRUNK_STAGING_DIR;
+const dist = withoutVerbatimPrefix(process.env.TRUNK_STAGING_DIR);
 const isRelease = process.env.TRUNK_PROFILE === "release";
 /** The address at which the site is published, if that is known. */
 const site = process.env.KVS_ZOO_SITE;
@@ -23,10 +24,10 @@ const built = readFiles(dist);
 const index = String(built.get("index.html"));
 
 // Find the crate that Trunk has built. Authors can name their own in index.html: see book/src/reference/api.md.
-const [link] = /<link\b[^>]*\brel="rust"[^>]*>/.exec(readFileSync(process.env.TRUNK_HTML_FILE, "utf8"));
+const source = readFileSync(withoutVerbatimPrefix(process.env.TRUNK_HTML_FILE), "utf8");
+const [link] = /<link\b[^>]*\brel="rust"[^>]*>/.exec(source);
 const attribute = (name) => new RegExp(`\\s${name}="(.*?)"`).exec(link)?.[1] ?? "";
-const crateHref = attribute("href").replace(/Cargo\.toml$/, "");
-const crate = relative(root, resolve(process.env.TRUNK_SOURCE_DIR, crateHref));
+const crate = crateFolder(root, process.env.TRUNK_SOURCE_DIR, attribute("href"));
 const isOurCrate = crate === "kvs-web";
 
 try {
@@ -82,7 +83,7 @@ async function buildBook() {
   // `trunk serve` adds a script to index.html that reloads it after each build. Copy it into the book.
   const [reloadScript] = /<script>.*?<\/script>/s.exec(index) ?? [];
   if (!reloadScript) return;
-  for (const page of readdirSync(join(dist, "book"), { recursive: true })) {
+  for (const page of pathsBelow(join(dist, "book"))) {
     if (page.endsWith(".html")) appendFileSync(join(dist, "book", page), reloadScript);
   }
 }

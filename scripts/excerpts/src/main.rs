@@ -37,7 +37,7 @@ fn main() -> Result<(), Box<dyn Error>> {
             let places = places_of(rule, &source.path, &sources);
             let lines: Vec<_> = places
                 .iter()
-                .map(|place| format!("{}:{}", place.path.display(), place.line))
+                .map(|place| format!("{}:{}", with_slashes(place.path), place.line))
                 .collect();
             let Rule { name, help, ident } = rule;
             println!("{{ name: {name:?}, ident: \"{ident}\", help: {help:?}, places: {lines:?} }},");
@@ -46,7 +46,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     println!("];\nexport const files = {{");
     for Source { path, functions, .. } in &sources {
-        println!("{path:?}: [");
+        println!("{:?}: [", with_slashes(path));
         // A scene can list any function of its store.
         let is_whole = !path.starts_with("kvs-core") && !path.starts_with("crates/kvs-process");
         for Function {
@@ -65,6 +65,11 @@ fn main() -> Result<(), Box<dyn Error>> {
     }
     println!("}};");
     Ok(())
+}
+
+/// Returns a path as the page compares it, also if it is a path of Windows.
+fn with_slashes(path: &Path) -> String {
+    path.to_string_lossy().replace('\\', "/")
 }
 
 /// Returns the Rust files below a folder in the order of their paths, without those of tests.
