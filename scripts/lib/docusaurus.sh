@@ -10,7 +10,9 @@ cd "$2"
 rm -rf docs static package node_modules/kvs-zoo node_modules/.cache package-lock.json
 cp -r "$repository/tests/docusaurus/." .
 "$repository/scripts/package" "$dist" "$PWD/package"
-npm install --no-audit --no-fund "./$(npm pack --silent ./package)"
+site=$PWD
+tarball=$site/$(npm pack --silent ./package)
+(cd "$repository" && cargo tools npm install --prefix "$site" "$tarball")
 cp node_modules/kvs-zoo/stores/copies.rs docs
 # The HTML of the command has to be valid MDX.
 npx kvs-zoo draw static/runs/crash.kvs >docs/drawn.mdx

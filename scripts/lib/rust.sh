@@ -56,8 +56,8 @@ install_conda_rust() {
     machine=$(uname -m | sed s/arm64/aarch64/)
     [ "$(uname)" != Darwin ] || system=apple-darwin
     say "setup: installing Rust $version from conda-forge into $cache"
-    # `--no-deps` leaves out conda's own C compiler.
-    micromamba create --quiet --yes --prefix "$conda_rust" --override-channels --channel conda-forge --no-deps \
+    # `--no-deps` leaves out conda's own C compiler. `--quiet` would hide the errors, too.
+    micromamba create --yes --prefix "$conda_rust" --override-channels --channel conda-forge --no-deps \
         "rust=$version" "rust-std-$machine-$system=$version" "rust-std-$wasm=$version" &&
         builds_for_wasm "$conda_rust/bin/rustc"
 }

@@ -11,14 +11,26 @@ install_packages() {
     local install=(apt-get install --no-install-recommends --no-remove --no-upgrade "$@") changes package
 
     say "setup: installing the system packages $*, as root"
-    as_root apt-get update -qq
+    download_as_root apt-get update -qq
     # Despite --no-upgrade, apt upgrades a package if a new one requires that, as chromium-driver does with chromium.
     changes=$("${install[@]}" --simulate)
     for package; do
         [[ $changes != *"Inst $package ["* ]] ||
             die "apt would upgrade your $package; if you want that, run 'apt-get install $*' as root."
     done
+    # Only the download has a time limit: an installation must not be stopped halfway.
+    download_as_root "${install[@]}" -qq --download-only
     as_root env DEBIAN_FRONTEND=noninteractive "${install[@]}" -qq >/dev/null
+}
+
+# Has the time limit of scripts/tools/src/command.rs. apt's own timeout starts again for each file and each retry.
+download_as_root() {
+    local seconds=${KVS_ZOO_DOWNLOAD_SECONDS:-300} status=0 timed_out=124
+    as_root timeout --foreground "$seconds" "$@" || status=$?
+    [ $status != $timed_out ] ||
+        die "$1 hasn't finished in $seconds s;" \
+            "check your network and proxy, or allow more with KVS_ZOO_DOWNLOAD_SECONDS."
+    return $status
 }
 
 as_root() {

@@ -40,7 +40,7 @@ fn run() -> Result<(), Box<dyn Error>> {
         } else if let Some(folder) = argument.strip_prefix("--out-dir=") {
             out_dir = Some(folder.to_owned());
         } else if argument.starts_with('-') {
-            let fix = format!("cargo install wasm-bindgen-cli@{VERSION}");
+            let fix = format!("cargo install --force wasm-bindgen-cli@{VERSION}");
             return Err(
                 format!("this small build lacks the option `{argument}`; `{fix}` installs the whole one").into(),
             );

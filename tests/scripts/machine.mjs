@@ -20,6 +20,7 @@ after(() => rmSync(folder, { recursive: true }));
 
 // Compiles the program of `cargo tools`, which the stub of cargo starts.
 execFileSync("cargo", ["tools", "install"], { cwd: root });
+export const TOOLS = join(root, "target/tools/debug/kvs-tools");
 export const [, BINDGEN_VERSION] = /^version = "(.*)"/m.exec(
   readFileSync(join(root, "scripts/wasm-bindgen/Cargo.toml")),
 );
@@ -37,11 +38,13 @@ const STUBS = {
   "fc-list": "echo a font",
   id: "echo 0",
   uname: "echo Linux",
+  // macOS has no such program.
+  timeout: 'shift 2; exec "$@"',
   rustc: "echo 1.999",
   // create FILE VERSION: writes a program that prints its version.
   create: `mkdir -p "$(dirname "$1")"; printf '#!/bin/sh\\necho %s\\n' "$2" >"$1"; chmod +x "$1"`,
   // `cargo install --root FOLDER NAME@VERSION` creates such a program.
-  cargo: `if [ "$1" = tools ]; then shift; exec "${join(root, "target/tools/debug/kvs-tools")}" "$@"; fi
+  cargo: `if [ "$1" = tools ]; then shift; exec "${TOOLS}" "$@"; fi
     [ "$1" = install ] || exit 0
     for word; do [ "$last" != --root ] || into=$word; last=$word; done
     case $* in
@@ -65,7 +68,6 @@ export class Machine {
   constructor() {
     for (const file of ["setup", "serve", "lib", "wasm-bindgen"]) this.#checkOut(`scripts/${file}`);
     for (const file of ["kvs-web/package.json", "kvs-web/package-lock.json"]) this.#checkOut(file);
-    writeFileSync(this.path("zoo/Trunk.toml"), 'wasm_opt = "version_132"\n');
     for (const [name, script] of Object.entries(STUBS)) this.addProgram(`last/${name}`, script);
     for (const utility of utilities) symlinkSync(utility, this.path(`last/${basename(utility)}`));
   }

@@ -6,12 +6,18 @@ import { existsSync, readFileSync, readdirSync, rmSync } from "node:fs";
 import { test } from "node:test";
 import { BINDGEN_VERSION, Machine } from "./machine.mjs";
 
-test("a new machine gets only trunk and wasm-pack on its PATH", () => {
+test("a new machine gets only Trunk, wasm-pack and their tools on its PATH", () => {
   const machine = new Machine();
 
   machine.run("scripts/setup");
 
-  assert.deepEqual(readdirSync(machine.path(".cargo/bin")), ["trunk", "wasm-pack"]);
+  assert.deepEqual(readdirSync(machine.path(".cargo/bin")), [
+    "trunk",
+    "wasm-bindgen",
+    "wasm-bindgen-test-runner",
+    "wasm-opt",
+    "wasm-pack",
+  ]);
   assert.equal(machine.run("trunk"), machine.run("~/.cache/kvs-zoo/bin/trunk"));
 });
 
@@ -58,6 +64,28 @@ for (const place of ["first", ".cargo/bin", "last"]) {
     assert.equal(machine.run("~/.cache/.wasm-pack/wasm-bindgen-cargo-install-*/wasm-bindgen"), BINDGEN_VERSION);
   });
 }
+
+// With `--offline`, Trunk looks for its tools only there.
+test("a build puts the tools that its profile needs on the PATH", () => {
+  const machine = new Machine();
+
+  machine.run("cargo tools prepare");
+  assert.equal(machine.run("wasm-bindgen --version"), BINDGEN_VERSION);
+  assert.throws(() => machine.run("wasm-opt --version"), /not found/);
+
+  machine.run("TRUNK_PROFILE=release cargo tools prepare");
+  assert.equal(machine.run("wasm-opt --version"), "132");
+});
+
+test("our link to an older wasm-bindgen is replaced", () => {
+  const machine = new Machine();
+  machine.addProgram(".cache/kvs-zoo/wasm-bindgen-0.1/bin/wasm-bindgen", "echo 0.1");
+  machine.run("mkdir -p ~/.cargo/bin; ln -s ~/.cache/kvs-zoo/wasm-bindgen-0.1/bin/wasm-bindgen ~/.cargo/bin");
+
+  machine.run("cargo tools prepare");
+
+  assert.equal(machine.run("wasm-bindgen --version"), BINDGEN_VERSION);
+});
 
 test("programs in the right version aren't installed again", () => {
   const machine = new Machine();
@@ -130,9 +158,8 @@ test("the test runner installs itself into our cache", () => {
   // This cargo only prints its arguments, and fails.
   machine.addProgram("first/cargo", 'echo "$@"; exit 1');
 
-  const start = () => machine.run("~/.cache/.wasm-pack/*/wasm-bindgen-test-runner");
-
-  assert.throws(start, /--root .*\/.cache\/kvs-zoo\/wasm-bindgen-[\d.]+\//);
+  for (const link of ["~/.cache/.wasm-pack/*/wasm-bindgen-test-runner", "wasm-bindgen-test-runner"])
+    assert.throws(() => machine.run(link), /--root .*\/.cache\/kvs-zoo\/wasm-bindgen-[\d.]+\//, link);
 });
 
 test("removal takes our tools and links, and nothing else", () => {

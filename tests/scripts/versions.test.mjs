@@ -18,6 +18,13 @@ test("our own wasm-bindgen command has the version of the library", () => {
   assert.ok(read("scripts/tools/src/bindgen.rs").includes(`const VERSION: &str = "${bindgenVersion}";`));
 });
 
+test("our wasm-opt has the version that Trunk asks for", () => {
+  const [, version] = /^wasm_opt = "version_(.*)"/m.exec(read("Trunk.toml"));
+
+  assert.ok(read("scripts/tools/src/wasm_opt.rs").includes(`const VERSION: &str = "${version}";`));
+  assert.ok(read("scripts/tools/prebuilt.txt").includes(`\nbinaryen@${version} linux-x86_64 `));
+});
+
 test("the table of downloads has the versions that the scripts ask for", () => {
   const table = read("scripts/tools/prebuilt.txt");
   const tools = ["trunk", "wasm-pack", "mdbook", "cargo-nextest"].map((name) => `${name}@${versionInTools(name)}`);

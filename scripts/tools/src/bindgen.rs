@@ -9,27 +9,22 @@ use crate::Result;
 use crate::cache::{Cache, caches};
 use crate::command::{cargo_install, parse_version, run, version_of};
 use crate::download::Build;
+use crate::links::{add_link, add_to_path, trunk_cache};
 
 /// The command works only with the library of exactly the same version.
 const VERSION: &str = "0.2.130";
 const PROGRAM: &str = "wasm-bindgen";
 const TEST_RUNNER: &str = "wasm-bindgen-test-runner";
-const TRUNK_CACHE: &str = if cfg!(target_os = "macos") {
-    "dev.trunkrs.trunk"
-} else {
-    "trunk"
-};
 
 /// Makes sure that Trunk and wasm-pack find the command: on the PATH, or else in their own caches.
 pub(crate) fn provide(cache: &Cache) -> Result {
-    let name = format!("{PROGRAM}-{VERSION}");
-    let for_trunk = caches()?.join(TRUNK_CACHE).join(&name).join(PROGRAM);
     // On Windows, links need a privilege, so the download is left to Trunk.
-    if cfg!(windows) || for_trunk.exists() || version_of(Command::new(PROGRAM)) == parse_version(VERSION) {
+    if cfg!(windows) || version_of(Command::new(PROGRAM)) == parse_version(VERSION) {
         return Ok(());
     }
 
-    let home = cache.folder().join(name);
+    let name = format!("{PROGRAM}-{VERSION}");
+    let home = cache.folder().join(&name);
     let bin = home.join("bin");
     if !bin.join(PROGRAM).exists() {
         install(cache, &home).map_err(|error| {
@@ -38,7 +33,10 @@ pub(crate) fn provide(cache: &Cache) -> Result {
     }
     let for_wasm_pack = caches()?.join(format!(".wasm-pack/{PROGRAM}-cargo-install-{VERSION}"));
     add_link(&bin, &for_wasm_pack)?;
-    add_link(&bin.join(PROGRAM), &for_trunk)
+    add_link(&bin.join(PROGRAM), &trunk_cache()?.join(name).join(PROGRAM))?;
+    // wasm-pack expects the test runner beside the command.
+    add_to_path(cache, &[bin.join(PROGRAM), bin.join(TEST_RUNNER)]);
+    Ok(())
 }
 
 fn install(cache: &Cache, home: &Path) -> Result {
@@ -61,18 +59,4 @@ fn install(cache: &Cache, home: &Path) -> Result {
 
 fn download(cache: &Cache, bin: &Path) -> Result {
     Build::of(PROGRAM, VERSION)?.install(&[TEST_RUNNER, PROGRAM], &cache.scratch()?, bin)
-}
-
-/// Adds a link, unless its name is taken by anything but a broken link.
-fn add_link(target: &Path, link: &Path) -> Result {
-    if link.exists() {
-        return Ok(());
-    }
-    fs::create_dir_all(link.parent().ok_or("a link needs a folder")?)?;
-    if link.is_symlink() {
-        fs::remove_file(link)?;
-    }
-    #[cfg(unix)]
-    std::os::unix::fs::symlink(target, link)?;
-    Ok(())
 }

@@ -1,18 +1,66 @@
 //! Runs other programs.
 
 use std::path::Path;
-use std::process::Command;
+use std::process::{Child, Command, ExitStatus, Stdio};
+use std::time::{Duration, Instant};
+use std::{env, io, thread};
 
 use crate::Result;
 
+/// The variable with which a user allows a slow connection more time.
+const LIMIT_VARIABLE: &str = "KVS_ZOO_DOWNLOAD_SECONDS";
+const DEFAULT_LIMIT: Duration = Duration::from_mins(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
 /// Runs a command to its end. The command prints its own errors.
 pub(crate) fn run(command: &mut Command) -> Result {
-    let program = command.get_program().display().to_string();
-    match command.status() {
-        Ok(status) if status.success() => Ok(()),
-        Ok(_) => Err(format!("{program} has failed, and the lines above say why").into()),
-        Err(error) => Err(format!("{program} doesn't start: {error}").into()),
+    let status = start(command)?.wait()?;
+    expect_success(command, status)
+}
+
+/// Like [`run`], for a command that downloads: stops it at the time limit. The timeouts of such programs miss a server
+/// that sends very slowly, and those of npm also a proxy that never answers.
+pub(crate) fn run_download(command: &mut Command) -> Result {
+    let limit = download_limit()?;
+    let started = Instant::now();
+    // Our own output may be the name of a folder, and nothing else.
+    let mut child = start(command.stdin(Stdio::null()).stdout(io::stderr()))?;
+    while started.elapsed() < limit {
+        if let Some(status) = child.try_wait()? {
+            return expect_success(command, status);
+        }
+        thread::sleep(POLL_INTERVAL);
     }
+
+    child.kill()?;
+    child.wait()?;
+    let program = command.get_program().display();
+    let seconds = limit.as_secs();
+    let advice = format!("check your network and proxy, or allow more with {LIMIT_VARIABLE}");
+    Err(format!("{program} hasn't finished in {seconds} s ({advice})").into())
+}
+
+fn download_limit() -> Result<Duration> {
+    let Ok(text) = env::var(LIMIT_VARIABLE) else {
+        return Ok(DEFAULT_LIMIT);
+    };
+    let seconds = text
+        .parse()
+        .map_err(|_| format!("{LIMIT_VARIABLE} must be a number of seconds, and not '{text}'"))?;
+    Ok(Duration::from_secs(seconds))
+}
+
+fn start(command: &mut Command) -> Result<Child> {
+    let child = command.spawn();
+    child.map_err(|error| format!("{} doesn't start: {error}", command.get_program().display()).into())
+}
+
+fn expect_success(command: &Command, status: ExitStatus) -> Result {
+    if status.success() {
+        return Ok(());
+    }
+    let program = command.get_program().display();
+    Err(format!("{program} has failed, and the lines above say why").into())
 }
 
 /// Returns the version of a program, or None if the program doesn't run.

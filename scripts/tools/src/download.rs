@@ -8,7 +8,7 @@ use std::process::Command;
 use sha2::{Digest, Sha256};
 
 use crate::Result;
-use crate::command::{run, version_of};
+use crate::command::{run, run_download, version_of};
 
 const BUILDS: &str = include_str!("../prebuilt.txt");
 
@@ -32,21 +32,27 @@ impl Build {
         })
     }
 
-    /// Unpacks the archive in the folder `scratch`, and moves these programs of it into the folder `bin`.
-    pub(crate) fn install(&self, programs: &[&str], scratch: &Path, bin: &Path) -> Result {
+    /// Downloads the archive, and unpacks it in the folder `scratch`.
+    pub(crate) fn unpack(&self, scratch: &Path) -> Result {
         let archive = scratch.join("archive");
-        run(Command::new("curl")
-            .args(["--silent", "--show-error", "--fail", "--location"])
-            .args(["--connect-timeout", "10", "--speed-time", "30"])
-            .arg("--output")
-            .arg(&archive)
-            .arg(&self.url))?;
+        run_download(
+            Command::new("curl")
+                .args(["--silent", "--show-error", "--fail", "--location"])
+                .args(["--connect-timeout", "10", "--speed-time", "30"])
+                .arg("--output")
+                .arg(&archive)
+                .arg(&self.url),
+        )?;
         if sha256(&archive)? != self.checksum {
             return Err("the download has another checksum than scripts/tools/prebuilt.txt expects".into());
         }
         run(Command::new("tar").args(["-xzf", "archive"]).current_dir(scratch))?;
-        fs::remove_file(archive)?;
+        Ok(fs::remove_file(archive)?)
+    }
 
+    /// Unpacks the archive in the folder `scratch`, and moves these programs of it into the folder `bin`.
+    pub(crate) fn install(&self, programs: &[&str], scratch: &Path, bin: &Path) -> Result {
+        self.unpack(scratch)?;
         for program in programs {
             let unpacked = find(program, scratch)?;
             // It may have been built for a newer system.

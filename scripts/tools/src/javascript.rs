@@ -10,7 +10,7 @@ use std::process::Command;
 
 use crate::Result;
 use crate::cache::Cache;
-use crate::command::{is_at_least, run, version_of};
+use crate::command::{is_at_least, run_download, version_of};
 use crate::download::sha256;
 use crate::tool::NPM_UTILS;
 
@@ -47,25 +47,40 @@ fn has_node() -> bool {
     is_at_least(Command::new("node"), OLDEST_NODE)
 }
 
-fn install_packages(cache: &Cache, home: &Path) -> Result {
+/// Returns a command that runs npm. [`run_npm`] starts it.
+pub(crate) fn provide_npm(cache: &Cache) -> Result<Command> {
     // Debian installs Node.js without npm.
-    let mut npm = Command::new(NPM);
-    if !has_node() || version_of(Command::new(NPM)).is_none() {
-        npm = provide_deno(cache)?;
-        npm.arg(DENO_NPM);
+    if has_node() && version_of(Command::new(NPM)).is_some() {
+        return Ok(Command::new(NPM));
     }
+    let mut deno = provide_deno(cache)?;
+    deno.arg(DENO_NPM);
+    Ok(deno)
+}
 
+/// Runs a command of npm that installs packages.
+pub(crate) fn run_npm(npm: &mut Command) -> Result {
+    npm.args(["--no-audit", "--no-fund", "--loglevel=error"]);
+    // If a proxy refuses, the requests that wait for a free socket start again forever, and npm shows no error.
+    npm.arg("--maxsockets=256");
+    // By default, npm waits for over a minute before it reports that it can't connect.
+    npm.arg("--fetch-retry-mintimeout=1000")
+        .arg("--fetch-retry-maxtimeout=3000");
+    run_download(npm)
+}
+
+fn install_packages(cache: &Cache, home: &Path) -> Result {
+    let mut npm = provide_npm(cache)?;
     eprintln!("setup: installing packages from npm into {}", cache.folder().display());
     let scratch = cache.scratch()?;
     for file in ["package.json", "package-lock.json"] {
         fs::copy(Path::new("kvs-web").join(file), scratch.join(file))?;
     }
-    npm.args(["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--loglevel=error"]);
+    npm.args(["ci", "--ignore-scripts"]);
     // The user's settings may leave these out.
     npm.args(["--include=dev", "--include=optional"]);
-    // Our own output is the folder, and nothing else.
-    npm.current_dir(&scratch).stdout(std::io::stderr());
-    run(&mut npm).map_err(|error| format!("can't install the page's packages from npm: {error}. Try again."))?;
+    npm.current_dir(&scratch);
+    run_npm(&mut npm).map_err(|error| format!("can't install the page's packages from npm: {error}. Try again."))?;
     if home.exists() {
         fs::remove_dir_all(home)?;
     }
@@ -99,8 +114,8 @@ fn install_deno(cache: &Cache, program: &Path) -> Result {
     let mut fetch = cache.command("npm-utils");
     fetch.args(["install", "--quiet", "--no-lockfile"]);
     fetch.arg(format!("{package}@{DENO_VERSION}"));
-    fetch.current_dir(&scratch).stdout(std::io::stderr());
-    run(&mut fetch).map_err(|error| format!("can't download Deno: {error}."))?;
+    fetch.current_dir(&scratch);
+    run_download(&mut fetch).map_err(|error| format!("can't download Deno: {error}."))?;
 
     let fetched = scratch.join(format!("node_modules/{package}/deno{EXE_SUFFIX}"));
     #[cfg(unix)]

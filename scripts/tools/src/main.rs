@@ -9,7 +9,9 @@ mod cache;
 mod command;
 mod download;
 mod javascript;
+mod links;
 mod tool;
+mod wasm_opt;
 
 use std::env;
 use std::error::Error;
@@ -25,7 +27,8 @@ use one of these commands:
   prepare          installs all that a build of the page needs
   build            adds the scripts, the styles and the book to the program that Trunk has built
   packages         installs the page's packages from npm, and prints their folder
-  install TOOL...  installs each tool that is missing or too old";
+  install TOOL...  installs each tool that is missing or too old
+  npm ARGUMENT...  runs a command of npm that installs packages, with a time limit";
 
 fn main() -> ExitCode {
     let arguments: Vec<String> = env::args().skip(1).collect();
@@ -48,7 +51,8 @@ fn execute(arguments: &[&str]) -> Result {
             println!("{}", javascript::provide_packages(&cache)?.display());
             Ok(())
         }
-        ["install", names @ ..] => names.iter().try_for_each(|name| tool::named(name)?.provide(&cache)),
+        ["install", names @ ..] => names.iter().try_for_each(|name| install(&cache, name)),
+        ["npm", arguments @ ..] => javascript::run_npm(javascript::provide_npm(&cache)?.args(arguments)),
         _ => Err(USAGE.into()),
     }
 }
@@ -58,7 +62,18 @@ fn prepare(cache: &Cache) -> Result {
     javascript::provide_runtime(cache)?;
     javascript::provide_packages(cache)?;
     tool::MDBOOK.provide(cache)?;
-    bindgen::provide(cache)
+    bindgen::provide(cache)?;
+    if env::var_os("TRUNK_PROFILE").is_some_and(|profile| profile == "release") {
+        wasm_opt::provide(cache)?;
+    }
+    Ok(())
+}
+
+fn install(cache: &Cache, name: &str) -> Result {
+    match name {
+        "wasm-opt" => wasm_opt::provide(cache),
+        _ => tool::named(name)?.provide(cache),
+    }
 }
 
 fn build(cache: Cache) -> Result {

@@ -1,12 +1,12 @@
 //! The tools that are written in Rust. A missing one comes from the first of these that has it: its official build,
 //! conda-forge if the user has micromamba, or cargo, which compiles it.
 
+use std::fs;
 use std::process::Command;
-use std::{fs, io};
 
 use crate::Result;
 use crate::cache::Cache;
-use crate::command::{cargo_install, is_at_least, run, version_of};
+use crate::command::{cargo_install, is_at_least, run, run_download, version_of};
 use crate::download::Build;
 
 /// A program whose crate, and package at conda-forge, have its name.
@@ -111,13 +111,14 @@ impl Tool {
 
     fn take_from_conda_forge(&self, cache: &Cache) -> Result {
         let prefix = cache.scratch()?.join("conda");
-        // `--no-deps` leaves out conda's own C library and compiler.
-        run(Command::new("micromamba")
-            .args(["create", "--quiet", "--yes", "--no-deps", "--always-copy", "--prefix"])
-            .arg(&prefix)
-            .args(["--override-channels", "--channel", "conda-forge"])
-            .arg(format!("{}>={}", self.name, self.oldest))
-            .stdout(io::stderr()))?;
+        // `--no-deps` leaves out conda's own C library and compiler. `--quiet` would hide the errors, too.
+        run_download(
+            Command::new("micromamba")
+                .args(["create", "--yes", "--no-deps", "--always-copy", "--prefix"])
+                .arg(&prefix)
+                .args(["--override-channels", "--channel", "conda-forge"])
+                .arg(format!("{}>={}", self.name, self.oldest)),
+        )?;
 
         let program = prefix.join("bin").join(self.name);
         version_of(Command::new(&program)).ok_or("the build of conda-forge doesn't run on this system")?;
