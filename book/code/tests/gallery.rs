@@ -8,6 +8,7 @@ use kvs_lesson::scene::{Moments, Scene, Still};
 use kvs_sim::schedule::Schedule;
 
 use self::svg::{Point, attribute, clocks_of, labels, log_of, points_along};
+use crate::scenes::play_as_reader;
 use crate::sweep::sweep;
 
 const GALLERY: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../src/reference/gallery");
@@ -56,6 +57,24 @@ fn draw(name: &str, seed: u32) -> [String; 2] {
 #[test]
 fn these_tests_cover_the_whole_gallery() {
     assert_eq!(fs::read_dir(GALLERY).unwrap().count(), FIGURES.len());
+}
+
+/// Authors copy these files, and then check them with `kvs scenes`.
+#[test]
+fn each_figure_passes_the_checks_for_authors() {
+    sweep(FIGURES, |name, _| play_as_reader(&fs::read_to_string(format!("{GALLERY}/{name}.kvs")).unwrap()).unwrap());
+}
+
+#[test]
+fn each_example_of_the_schedule_language_passes_the_checks_for_authors() {
+    let description = include_str!("../../../crates/kvs-sim/src/schedule/language.md");
+    let blocks = description.split("```text\n").skip(1);
+    let examples: Vec<&str> = blocks.filter_map(|rest| rest.split("```").next()).collect();
+    assert!(examples.len() >= 4, "only {} examples were found", examples.len());
+
+    for example in examples {
+        assert_eq!(play_as_reader(example), Ok(()), "{example}");
+    }
 }
 
 #[test]

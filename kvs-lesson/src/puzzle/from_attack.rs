@@ -3,9 +3,10 @@
 //! An attack that a search has found has no author who could list the allowed moves. So the buttons are derived from
 //! the timers and the requests that the attack itself uses.
 
+use kvs_process::store::Names;
 use kvs_search::moves::{MoveInput, Play};
 use kvs_sim::Input;
-use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, Task, TimerButton};
+use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, Task, TimerButton, puzzle_statement};
 
 use super::Puzzle;
 
@@ -57,6 +58,7 @@ impl Puzzle {
         }
         header.allowed_moves = allowed_moves(solved, &[]);
         header.buttons = request_buttons(solved);
+        header.buttons.extend(action_buttons(solved));
     }
 }
 
@@ -115,6 +117,31 @@ fn request_buttons(attack: &Play) -> Vec<SceneButton> {
         let button = SceneButton {
             label: None,
             statements: vec![request],
+        };
+        if !buttons.contains(&button) {
+            buttons.push(button);
+        }
+    }
+    buttons
+}
+
+/// Returns a button for each distinct move in `solved` that is neither a request nor a timer, such as a crash.
+fn action_buttons(solved: &Play) -> Vec<SceneButton> {
+    let names = Names::new(solved.runner().config());
+    let mut buttons = Vec::new();
+    for made in solved.moves() {
+        let input = match &made.action {
+            MoveInput::Input(Input::Call { .. } | Input::Fire { .. })
+            | MoveInput::Message(..)
+            | MoveInput::Reboot(_) => continue,
+            MoveInput::Input(input) => input,
+        };
+        let Some(statement) = puzzle_statement(input, solved.runner().world()) else {
+            continue;
+        };
+        let button = SceneButton {
+            label: Some(statement.text(&names)),
+            statements: vec![Statement::Act(input.clone())],
         };
         if !buttons.contains(&button) {
             buttons.push(button);
