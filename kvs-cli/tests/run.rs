@@ -177,3 +177,36 @@ fn export_says_that_it_leaves_out_a_second_part() {
 
     assert_contains(&errors, "it ends at `fix`");
 }
+
+/// A confirmed write is lost in a crash, and then a read misses it.
+const LOST_AND_MISSED: &str = "zoo one-server writes-wait=off reads-wait=off write-back=60s
+    put city=Rome expect ok
+    crash S1
+    restart S1
+    run 200ms
+    get city
+    run 1s";
+
+#[test]
+fn an_expected_violation_excuses_no_unrelated_one() {
+    let schedule = format!("{LOST_AND_MISSED}\nexpect durable broken");
+
+    let report = kvs("run -q -").input(&schedule).exits_with(FAILURE).stdout;
+
+    assert_contains(&report, "“Linearizable” is broken");
+    assert_contains(&report, "add the line `expect linearizable broken`");
+}
+
+#[test]
+fn an_expected_violation_excuses_the_guarantees_that_are_part_of_it() {
+    let schedule = format!("{LOST_AND_MISSED}\nexpect durable broken\nexpect linearizable broken");
+
+    kvs("run -q -").input(&schedule).exits_with(SUCCESS);
+}
+
+#[test]
+fn an_expected_violation_excuses_the_guarantees_that_imply_it() {
+    let schedule = format!("{LOST_AND_MISSED}\nexpect durable broken\nexpect read-your-writes broken");
+
+    kvs("run -q -").input(&schedule).exits_with(SUCCESS);
+}

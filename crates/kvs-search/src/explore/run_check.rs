@@ -104,6 +104,13 @@ impl RunCheck {
         }
     }
 
+    /// Stops checking the claims for which `is_waived` returns true.
+    #[must_use]
+    pub(super) fn waiving(mut self, is_waived: impl Fn(Guarantee) -> bool) -> Self {
+        self.judge.waive(is_waived);
+        self
+    }
+
     /// Creates checks for invariants only, so that a broken guarantee doesn't stop the run.
     pub fn for_invariants(config: &ClusterConfig) -> Self {
         Self::new(CheckTarget::Invariants, config).with_invariants(true)

@@ -5,6 +5,8 @@ use alloc::vec::Vec;
 use core::iter;
 
 use kvs_process::store::Guarantee;
+use kvs_process::time::Time;
+use kvs_sim::Recording;
 use kvs_sim::check::play;
 use kvs_sim::schedule::{Line, LineError, LineProblem, Schedule, ScheduleOutcome, Statement};
 use kvs_sim::world::Observer;
@@ -14,18 +16,26 @@ use super::{CheckTarget, Counterexample, RunCheck, replay_checked};
 /// Like [`play`], but also checks the store's invariants and guarantees after every step, which is several times
 /// slower.
 ///
-/// The first violated invariant must be named by a line such as `expect invariant "leader completeness" broken`. If a
-/// schedule expects anything to be broken, any guarantee may break, because one bug often breaks several. An unexpected
+/// The first violated invariant must be named by a line such as `expect invariant "leader completeness" broken`. A
+/// scene that expects anything to be broken shows a bug on purpose, so its guarantees aren't checked. An unexpected
 /// violation is reported as an error on the last line.
 pub fn verify(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
     let mut outcome = play(schedule, observer);
     if outcome.failure.is_none() {
-        outcome.failure = violation_error(schedule, &outcome);
+        let shows_bug = expects_violation(schedule) || !expected_broken(&outcome).is_empty();
+        outcome.failure = if shows_bug {
+            invariant_error(schedule, &outcome)
+        } else {
+            violation_error(schedule, &outcome)
+        };
     }
     outcome
 }
 
-/// Makes the checks that [`verify`] adds to [`play`].
+/// Returns an error for the first violation in a finished run that no line of its schedule expects.
+///
+/// A line such as `expect causally-consistent broken` covers that guarantee, the stronger ones that imply it, and the
+/// weaker ones that are part of it. It says nothing about any other, such as durability.
 pub fn violation_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
     invariant_error(schedule, outcome).or_else(|| guarantee_error(schedule, outcome))
 }
@@ -35,11 +45,15 @@ pub fn missing_expectation(outcome: &ScheduleOutcome) -> Option<Statement> {
     if let Some(found) = first_violated_invariant(outcome) {
         return Some(Statement::ExpectViolation(found.violation.name().into()));
     }
-    let guarantee = first_broken_claim(outcome)?.violation.property.guarantee()?;
-    Some(Statement::ExpectVerdict {
+    let found = first_broken_claim(&outcome.recording, outcome.end, &[])?;
+    found.violation.property.guarantee().map(expect_broken)
+}
+
+fn expect_broken(guarantee: Guarantee) -> Statement {
+    Statement::ExpectVerdict {
         guarantee,
         holds: false,
-    })
+    }
 }
 
 /// Returns an error if an invariant is violated unexpectedly, or if an expected violation is missing.
@@ -56,9 +70,16 @@ fn first_violated_invariant(outcome: &ScheduleOutcome) -> Option<Counterexample>
     replay_checked(&mut check, &outcome.recording, outcome.end)
 }
 
-fn first_broken_claim(outcome: &ScheduleOutcome) -> Option<Counterexample> {
-    let mut check = RunCheck::new(CheckTarget::Claims, &outcome.recording.config);
-    replay_checked(&mut check, &outcome.recording, outcome.end)
+/// Returns the first violation of a claim that none of the `expected` guarantees covers.
+fn first_broken_claim(recording: &Recording, until: Time, expected: &[Guarantee]) -> Option<Counterexample> {
+    let is_expected = |claim| expected.iter().any(|named| covers(*named, claim));
+    let mut check = RunCheck::new(CheckTarget::Claims, &recording.config).waiving(is_expected);
+    replay_checked(&mut check, recording, until)
+}
+
+/// Whether a violation of `claim` is, or follows from, a violation of the guarantee that a line has `named`.
+fn covers(named: Guarantee, claim: Guarantee) -> bool {
+    claim == named || claim.implied().contains(&named) || named.implied().contains(&claim)
 }
 
 /// Checks the lines such as `expect invariant "election safety" broken`, which [`play`] skips. Returns an error if the
@@ -78,17 +99,18 @@ pub fn missing_violation(schedule: &Schedule, outcome: &ScheduleOutcome) -> Opti
     Some(LineError { line, problem })
 }
 
-/// Returns an error if a guarantee breaks although the schedule expects nothing to be broken.
+/// Returns an error if a guarantee breaks that the schedule doesn't expect to.
 fn guarantee_error(schedule: &Schedule, outcome: &ScheduleOutcome) -> Option<LineError> {
-    let expects_broken_guarantee = outcome.verdicts.iter().any(|verdict| !verdict.holds);
-    if expects_broken_guarantee || expects_violation(schedule) {
-        return None;
-    }
-
-    let found = first_broken_claim(outcome)?;
+    let found = first_broken_claim(&outcome.recording, outcome.end, &expected_broken(outcome))?;
     // This check also finds panics, but those count as violated invariants, which `invariant_error` reports.
     let is_guarantee = found.violation.property.guarantee().is_some();
     is_guarantee.then(|| unexpected_violation(schedule, &found))
+}
+
+/// Returns the guarantees that the schedule of a run expects to be broken.
+fn expected_broken(outcome: &ScheduleOutcome) -> Vec<Guarantee> {
+    let broken = outcome.verdicts.iter().filter(|verdict| !verdict.holds);
+    broken.map(|verdict| verdict.guarantee).collect()
 }
 
 fn expects_violation(schedule: &Schedule) -> bool {
@@ -137,19 +159,22 @@ impl Counterexample {
 
     /// Returns the statements with which a schedule of this run expects its violation.
     pub(crate) fn expectations(&self) -> Vec<Statement> {
-        let mut expectations = Vec::new();
-        if let Some(guarantee) = self.violation.property.guarantee() {
-            expectations.push(Statement::ExpectVerdict {
-                guarantee,
-                holds: false,
-            });
-        }
+        let mut broken = Vec::from_iter(self.violation.property.guarantee());
+        let mut expectations: Vec<Statement> = broken.iter().copied().map(expect_broken).collect();
 
         // The run may also violate an invariant that the search didn't check. If so, add a line that expects that
         // violation, too.
         let mut check = RunCheck::for_invariants(&self.recording.config);
         if let Some(found) = replay_checked(&mut check, &self.recording, self.at) {
             expectations.push(Statement::ExpectViolation(found.violation.name().into()));
+        }
+
+        // One bug often breaks several guarantees, and each needs a line.
+        while let Some(found) = first_broken_claim(&self.recording, self.at, &broken)
+            && let Some(guarantee) = found.violation.property.guarantee()
+        {
+            broken.push(guarantee);
+            expectations.push(expect_broken(guarantee));
         }
         expectations
     }

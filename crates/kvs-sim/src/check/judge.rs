@@ -100,6 +100,11 @@ impl Judge {
         }
     }
 
+    /// Judges the run as if the store didn't claim these guarantees.
+    pub fn waive(&mut self, is_waived: impl Fn(Guarantee) -> bool) {
+        self.claims.retain(|claim| !is_waived(claim.guarantee));
+    }
+
     pub(super) fn claims(&self) -> &[Claim] {
         &self.claims
     }
