@@ -14,18 +14,17 @@ use kvs_process::model::{KVSOperation, Outcome};
 use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, ClusterConfig, Node};
 
-use crate::encryption::{Secret, check_addresses};
 use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::network::{Deployment, FaultInjection, PeerInfo, TcpNetwork};
-use crate::{Result, error, network, random_u32};
+use crate::secret::Secret;
+use crate::{Error, Result, error, network, random_u32};
 
 /// The prefix of the keys of all random requests, so that they leave the keys of users alone.
 pub(crate) const LOAD_PREFIX: &str = "kvs-load/";
 /// The lowest node ID of a client. Servers are numbered from 0, so they stay well below it.
 const CLIENT_ID_MIN: u32 = 1 << 16;
-/// How long to wait for a reply from the servers that are listed first, before settling for one further down the
-/// address list.
-const HEAD_START: Duration = Duration::from_millis(500);
+/// How long to wait for the replies of the other addresses, once one server has replied.
+const REPLY_GRACE: Duration = Duration::from_millis(500);
 
 /// A client of a cluster. It runs one operation after the other.
 pub struct BlockingClient {
@@ -133,7 +132,7 @@ impl Transport for ClientTransport {
 }
 
 /// Fetches the cluster's configuration from one of the `addresses`, then creates `clients` clients that are connected
-/// to all of the cluster's servers.
+/// to all of the cluster's servers. Without a `secret`, they use the user's [own](Secret::personal).
 pub fn connect(
     addresses: &[String],
     secret: Option<Secret>,
@@ -141,7 +140,8 @@ pub fn connect(
     history_hook: &HistoryHook,
     catalog: &Catalog,
 ) -> Result<Vec<BlockingClient>> {
-    let (cluster, contacted) = discover(addresses, secret.as_ref(), catalog)?;
+    let secret = secret.map_or_else(Secret::personal, Ok)?;
+    let (cluster, contacted) = discover(addresses, &secret, catalog)?;
     let nodes: Vec<_> = (0..clients)
         .map(|_| new_client(&cluster.config, random_u32()))
         .collect();
@@ -157,42 +157,61 @@ pub fn connect(
 }
 
 /// Learns about a cluster from the first process in `addresses` that is up. Also returns the reply of that process.
-pub fn discover(addresses: &[String], secret: Option<&Secret>, catalog: &Catalog) -> Result<(Deployment, PeerInfo)> {
-    check_addresses("--server", addresses, secret)?;
+/// Fails if the addresses lead to several clusters.
+pub fn discover(addresses: &[String], secret: &Secret, catalog: &Catalog) -> Result<(Deployment, PeerInfo)> {
+    secret.check_addresses("--server", addresses)?;
 
+    let mut peers = Vec::new();
     let mut failures = Vec::new();
     for (address, reply) in addresses.iter().zip(query_all(addresses, secret)) {
         match reply {
-            Some(Ok(peer)) => {
-                check_addresses("--peers of the server", peer.addresses.values(), secret)?;
-                let Some(config) = catalog.decode(&peer.config) else {
-                    return Err(error(format!(
-                        "{address} runs a store that this program doesn't include: use the same program as the server"
-                    )));
-                };
-                let addresses = peer.addresses.clone();
-                return Ok((Deployment { config, addresses }, peer));
-            }
-            Some(Err(why)) => failures.push(format!("{address}: {why}")),
+            Some(Ok(peer)) => peers.push((address, peer)),
+            Some(Err(why)) => failures.push((address, why)),
             None => {}
         }
     }
 
-    let failures = failures.join("\n  ");
-    Err(error(format!(
-        "no server replied. Start a cluster with `kvs serve raft`, or name one with --server.\n  {failures}"
-    )))
+    let Some((address, peer)) = peers.first() else {
+        return Err(no_server_error(&failures));
+    };
+    if let Some((other, _)) = peers.iter().find(|(_, other)| other.state != peer.state) {
+        return Err(error(format!(
+            "{address} and {other} belong to different clusters: name only the servers of one"
+        )));
+    }
+    secret.check_addresses("--peers of the server", peer.addresses.values())?;
+    let Some(config) = catalog.decode(&peer.config) else {
+        return Err(error(format!(
+            "{address} runs a store that this program doesn't include: use the same program as the server"
+        )));
+    };
+    let addresses = peer.addresses.clone();
+    Ok((Deployment { config, addresses }, peer.clone()))
+}
+
+fn no_server_error(failures: &[(&String, io::Error)]) -> Error {
+    // Errors of kind `Other` come from a failed handshake, so some program does run there.
+    let is_turned_away = failures.iter().any(|(_, why)| why.kind() == io::ErrorKind::Other);
+    let mut message = String::from(if is_turned_away {
+        "no server accepts this client, so nothing was sent."
+    } else {
+        "no server replied. Start a cluster with `kvs serve raft`, or name one with --server."
+    });
+    for (address, why) in failures {
+        message += &format!("\n  {address}: {why}");
+    }
+    error(message)
 }
 
 /// Queries all addresses in parallel, until it is clear which one to use. Returns the result for each address, or
 /// `None` if it is still outstanding.
-fn query_all(addresses: &[String], secret: Option<&Secret>) -> Vec<Option<io::Result<PeerInfo>>> {
+fn query_all(addresses: &[String], secret: &Secret) -> Vec<Option<io::Result<PeerInfo>>> {
     let (sender, receiver) = channel();
     for (index, address) in addresses.iter().cloned().enumerate() {
-        let secret = secret.cloned();
+        let secret = secret.clone();
         let sender = sender.clone();
         thread::spawn(move || {
-            let reply = network::query_peer(&address, secret.as_ref());
+            let reply = network::query_peer(&address, &secret);
             // The receiver is gone if another server has already been chosen.
             let _ = sender.send((index, reply));
         });
@@ -200,14 +219,12 @@ fn query_all(addresses: &[String], secret: Option<&Secret>) -> Vec<Option<io::Re
     drop(sender);
 
     let began = Instant::now();
-    let mut replies: Vec<_> = addresses.iter().map(|_| None).collect();
+    let mut replies: Vec<Option<io::Result<PeerInfo>>> = addresses.iter().map(|_| None).collect();
     loop {
-        let first_success = replies.iter().position(|reply| matches!(reply, Some(Ok(_))));
-        let timeout = match first_success {
-            // All earlier addresses have failed, so there is nothing better to wait for.
-            Some(index) if replies[..index].iter().all(Option::is_some) => break,
-            // Don't wait long for the earlier addresses: a paused server accepts connections, but never replies.
-            Some(_) => HEAD_START.saturating_sub(began.elapsed()),
+        let timeout = match replies.iter().flatten().flatten().next() {
+            Some(peer) if is_settled(addresses, &replies, peer) => break,
+            // Don't wait long for the other addresses: a paused server accepts connections, but never replies.
+            Some(_) => REPLY_GRACE.saturating_sub(began.elapsed()),
             None => Duration::MAX,
         };
         let Ok((index, reply)) = receiver.recv_timeout(timeout) else {
@@ -216,6 +233,20 @@ fn query_all(addresses: &[String], secret: Option<&Secret>) -> Vec<Option<io::Re
         replies[index] = Some(reply);
     }
     replies
+}
+
+/// Whether no outstanding reply can replace that of `first`, or could come from another cluster.
+fn is_settled(addresses: &[String], replies: &[Option<io::Result<PeerInfo>>], first: &PeerInfo) -> bool {
+    let mut has_passed_first = false;
+    for (address, reply) in addresses.iter().zip(replies) {
+        let is_member = first.addresses.values().any(|member| member == address);
+        match reply {
+            Some(reply) => has_passed_first |= reply.is_ok(),
+            None if has_passed_first && is_member => {}
+            None => return false,
+        }
+    }
+    true
 }
 
 /// Creates a client that sends its first request to the server with the index `server`. Its node ID and session number

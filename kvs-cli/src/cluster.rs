@@ -7,6 +7,7 @@ use std::ffi::{OsStr, OsString};
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::net::{SocketAddr, TcpListener};
+use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::thread;
@@ -17,8 +18,8 @@ use kvs_process::store::{Catalog, ClusterConfig, Names};
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::data_folder::{DataFolder, error_at};
-use crate::encryption::Secret;
 use crate::network::LinkFault;
+use crate::secret::Secret;
 use crate::store::parse_store_for;
 use crate::{Result, assign_servers, error, network};
 
@@ -39,13 +40,13 @@ pub struct LocalCluster {
     data: PathBuf,
     members: Vec<ClusterMember>,
     settings: ClusterSettings,
-    secret: Option<Secret>,
+    secret: Secret,
 }
 
 /// Optional settings of a cluster.
 #[derive(Default)]
 pub struct ClusterSettings {
-    /// The file with the secret that encrypts connections.
+    /// The file with the secret that encrypts connections. The default is the user's [own](Secret::personal).
     pub secret: Option<PathBuf>,
     /// Whether the processes write protocol events, such as elections, to their logs.
     pub prints_events: bool,
@@ -98,7 +99,7 @@ impl LocalCluster {
         let program = absolute(program)?;
         settings.secret = settings.secret.as_deref().map(absolute).transpose()?;
 
-        let secret = settings.secret.as_deref().map(Secret::read).transpose()?;
+        let secret = Secret::read_or_personal(settings.secret.as_deref())?;
         let config = parse_store_for(data, store, catalog)?;
         let members = assign_ports(assign_servers(&config, processes), settings.first_port)?;
         let folder = DataFolder::new(data, &config)?;
@@ -127,11 +128,6 @@ impl LocalCluster {
     /// Returns the store and its options.
     pub fn config(&self) -> &ClusterConfig {
         &self.config
-    }
-
-    /// Returns the secret of the cluster, if it has one.
-    pub fn secret(&self) -> Option<&Secret> {
-        self.secret.as_ref()
     }
 
     /// Returns the addresses of the processes.
@@ -196,18 +192,26 @@ impl LocalCluster {
 
     /// Starts a process that is not up, without waiting for it to accept connections.
     pub fn start_process(&mut self, member: usize) -> Result<()> {
+        let log = self
+            .open_log(member)
+            .map_err(|why| error_at(&self.log_path(member), format_args!("can't write this log file: {why}")))?;
         let process = self
-            .spawn_child(member)
+            .spawn_child(member, log)
             .map_err(|why| error(format!("can't start {}: {why}", self.program.display())))?;
         self.members[member].process = Some(process);
         Ok(())
     }
 
-    fn spawn_child(&mut self, member: usize) -> io::Result<Child> {
-        let log = File::options().create(true).append(true).open(self.log_path(member))?;
-        self.members[member].log = Some(File::open(self.log_path(member))?);
+    /// Opens the log file of a process for it to append to, and skips what earlier processes have written.
+    fn open_log(&mut self, member: usize) -> io::Result<File> {
+        let path = self.log_path(member);
+        let log = File::options().create(true).append(true).mode(0o600).open(&path)?;
+        self.members[member].log = Some(File::open(&path)?);
         self.members[member].log_offset = log.metadata()?.len();
+        Ok(log)
+    }
 
+    fn spawn_child(&self, member: usize, log: File) -> io::Result<Child> {
         // With `--until-eof` and a pipe as its input, the child exits when this process does, even after a crash.
         let mut command = Command::new(&self.program);
         command
@@ -227,7 +231,7 @@ impl LocalCluster {
     pub fn wait_for(&mut self, member: usize) -> Result<()> {
         let began = Instant::now();
         let ClusterMember { address, process, .. } = &mut self.members[member];
-        while let Err(why) = network::query_peer(address, self.secret.as_ref()) {
+        while let Err(why) = network::query_peer(address, &self.secret) {
             let has_ended = process.as_mut().is_none_or(has_exited);
             if has_ended || began.elapsed() > START_TIMEOUT {
                 let why = if has_ended {
@@ -293,7 +297,7 @@ impl LocalCluster {
 
     fn inject_faults(&self, member: usize, faults: &[LinkFault]) -> Result<()> {
         let address = &self.members[member].address;
-        network::inject_faults(address, self.secret.as_ref(), faults).map_err(|why| error(format!("{address}: {why}")))
+        network::inject_faults(address, &self.secret, faults).map_err(|why| error(format!("{address}: {why}")))
     }
 
     /// Returns a process that has exited on its own, if any, and marks it as down so that it can be started again.
@@ -393,9 +397,11 @@ fn reserve_port(first_port: u16, offset: u16) -> Result<TcpListener> {
     };
     let port = port.ok_or_else(|| error(format!("--port {first_port} leaves too few ports: choose a lower one")))?;
     TcpListener::bind(SocketAddr::from(([127, 0, 0, 1], port))).map_err(|why| {
-        error(format!(
-            "can't use port {port}: {why}. Stop the process that is using it, or choose another --port"
-        ))
+        let advice = match why.kind() {
+            io::ErrorKind::AddrInUse => "Stop the process that is using it, or choose another --port",
+            _ => "Choose another --port",
+        };
+        error(format!("can't use port {port}: {why}. {advice}"))
     })
 }
 

@@ -17,9 +17,9 @@ use kvs_process::store::{ClusterConfig, Names, Node};
 use kvs_process::time::{Span, Time};
 use kvs_process::{process, time};
 
-use crate::data_folder::MemoFile;
 use crate::files::NodeFiles;
-use crate::{files, log, print, random_u64};
+use crate::witness::Witness;
+use crate::{Error, files, log, print, random_u64};
 
 /// How many messages a node handles before it looks at its timers and syncs its disk. One sync serves all of them.
 const BATCH_MAX: usize = 256;
@@ -75,8 +75,10 @@ pub struct NodeHost {
     disk: Arc<Disk>,
     /// Where the disk is persisted. `None` for a node without files, such as a client.
     directory: Option<Directory>,
-    /// Where the disk's memo is persisted, if the node keeps one.
-    memo: Option<MemoFile>,
+    /// See [`NodeFiles::untracked`].
+    untracked_files: Vec<String>,
+    /// Is told how far the files have come, if the cluster has other members.
+    witness: Option<Arc<Witness>>,
     timers: Vec<RunningTimer>,
     /// Messages that wait until the node's writes are durable.
     parked: Vec<(NodeId, Message)>,
@@ -113,11 +115,13 @@ impl NodeHost {
             directory,
             disk,
             warnings,
+            untracked,
         } = files;
         Self {
             incarnation: directory.incarnation(),
             disk: disk.into(),
             directory: Some(directory),
+            untracked_files: untracked,
             name,
             warnings,
             is_only_replica: is_only_replica(me, config),
@@ -142,7 +146,8 @@ impl NodeHost {
             ),
             disk: Disk::new(Honesty::Honest).into(),
             directory: None,
-            memo: None,
+            untracked_files: Vec::new(),
+            witness: None,
             timers: Vec::new(),
             parked: Vec::new(),
             after_sync: Vec::new(),
@@ -164,13 +169,12 @@ impl NodeHost {
         Self { prints_events, ..self }
     }
 
-    /// Lets the node keep a [memo](Disk::memo) in this file. Call this before the node boots.
-    #[must_use]
-    pub(crate) fn keeping_memo(mut self, memo: MemoFile) -> Self {
-        Arc::make_mut(&mut self.disk).set_memo(memo.content().to_vec());
-        self.warnings.extend(memo.warning());
-        self.memo = Some(memo);
-        self
+    /// Reports the progress of the node's files to `witness` from now on. Call this between boot and run.
+    pub(crate) fn report_to(&mut self, witness: Arc<Witness>) -> Result<(), Error> {
+        let bytes = self.directory.as_ref().map_or(0, files::synced_size);
+        witness.begin_run(self.me, bytes)?;
+        self.witness = Some(witness);
+        Ok(())
     }
 
     /// Boots the node from its files, unless it has already booted. Fails, and leaves the files as they are, if the
@@ -182,7 +186,7 @@ impl NodeHost {
         self.call_node(Event::Boot)?;
         self.check_damage()?;
         if let Some(directory) = &mut self.directory {
-            files::begin_incarnation(&self.disk, directory)?;
+            files::begin_incarnation(&self.disk, directory, &self.untracked_files)?;
         }
         self.has_booted = true;
         self.apply_effects();
@@ -361,19 +365,35 @@ impl NodeHost {
         Ok(())
     }
 
-    /// Writes the memo to its file. It may refer to any earlier write, so all of those must be durable.
-    fn save_memo(&mut self) -> Result<(), StorageFault> {
-        match (&mut self.memo, self.disk.memo()) {
-            (Some(file), Some(content)) => file.write(content),
-            _ => Ok(()),
+    /// Makes all of the node's writes durable.
+    fn sync(&mut self) -> Result<(), StorageFault> {
+        let disk = Arc::make_mut(&mut self.disk);
+        let Some(directory) = &mut self.directory else {
+            disk.reach_medium(disk.last_write());
+            return Ok(());
+        };
+        let Some(witness) = &self.witness else {
+            return files::write_out(disk, directory);
+        };
+
+        let witness_fault = |why: Error| StorageFault::Io {
+            file: "bookkeeping".into(),
+            why: why.to_string(),
+        };
+        if files::will_clean_up(disk) {
+            directory.check_in_place()?;
+            witness.before_cleanup(self.me).map_err(witness_fault)?;
         }
+        files::write_out(disk, directory)?;
+        let bytes = files::synced_size(directory);
+        witness.after_sync(self.me, bytes).map_err(witness_fault)
     }
 
     /// Makes the node's writes durable if something is waiting for them or the write-back deadline has passed, and then
     /// releases the waiting messages and timers.
     fn sync_if_due(&mut self) -> Result<(), StorageFault> {
         if self.disk.durable() == self.disk.last_write() {
-            return self.save_memo();
+            return Ok(());
         }
         if self.parked.is_empty() && self.after_sync.is_empty() {
             let now = Instant::now();
@@ -383,13 +403,8 @@ impl NodeHost {
             }
         }
 
-        let disk = Arc::make_mut(&mut self.disk);
-        match &mut self.directory {
-            Some(directory) => files::write_out(disk, directory)?,
-            None => disk.reach_medium(disk.last_write()),
-        }
+        self.sync()?;
         self.write_back_deadline = None;
-        self.save_memo()?;
 
         for timer in mem::take(&mut self.after_sync) {
             self.set_timer(timer, Duration::ZERO);

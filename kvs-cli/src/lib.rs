@@ -7,12 +7,13 @@
 //! |---|---|---|
 //! | clocks, timers, randomness | `world` | [`host`] |
 //! | disk | `world` | `files`: a real directory, synced before a message leaves that needs it |
-//! | messages | `world` | [`network`]: TCP, limited by `connection` and protected by [`encryption`] |
+//! | messages | `world` | [`network`]: TCP, limited by `connection` and protected by `encryption` with a [`secret`] |
 //! | clients | `ClientNode` | the same node, behind [`client`] |
 //!
 //! The remaining modules build on those in the table:
 //!
 //! - `data_folder` ties files to their cluster and node, and `bootstrap` lets new processes agree on the members.
+//! - `witness` compares the `lineage` of each node's folder with what the others have seen, to notice an older copy.
 //! - [`server`] combines nodes, files and network into one server process.
 //! - [`cluster`] starts, pauses and kills such processes on one machine.
 //! - `survival` predicts which processes a store can't do without.
@@ -29,18 +30,21 @@ pub mod cluster;
 mod command;
 mod connection;
 mod data_folder;
-pub mod encryption;
+mod encryption;
 mod files;
 pub mod host;
+mod lineage;
 pub mod load;
 mod maelstrom;
 pub mod network;
+pub mod secret;
 pub mod server;
 mod session;
 mod store;
 pub mod stress;
 mod survival;
 mod text;
+mod witness;
 
 pub use command::main;
 pub use store::{assign_servers, parse_store};

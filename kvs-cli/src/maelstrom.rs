@@ -166,8 +166,7 @@ fn start_servers(config: &ClusterConfig, data: Option<&Path>, router: &Arc<Maels
     Ok(())
 }
 
-/// Boots the servers of this process from their files. They keep no memos: Maelstrom reorders messages, and a Raft
-/// server would take a late heartbeat for a leader that has lost entries.
+/// Boots the servers of this process from their files.
 fn boot_from_files(config: &ClusterConfig, data: &Path, router: &Arc<MaelstromRouter>) -> Result<Vec<NodeHost>> {
     let servers = &router.servers[router.me];
     // Maelstrom runs the same command for each process, on one machine, so they all share this folder.

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::mpsc::{Receiver, channel};
+use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 
 use kvs_process::process::NodeId;
@@ -11,9 +11,11 @@ use kvs_process::store::{ClusterConfig, Names};
 
 use crate::bootstrap::Bootstrap;
 use crate::data_folder::{DataFolder, LOST_FILES_ADVICE, MemberIds, error_at};
-use crate::encryption::{Secret, check_addresses};
+use crate::files::NodeFiles;
 use crate::host::NodeHost;
 use crate::network::{Addresses, Deployment, FaultInjection, PeerState, TcpNetwork};
+use crate::secret::Secret;
+use crate::witness::Witness;
 use crate::{Error, Result, error, log};
 
 /// The settings of a process. `kvs serve --id …` fills them from its arguments.
@@ -28,7 +30,8 @@ pub struct ProcessSettings {
     pub may_bootstrap: bool,
     /// The address to listen on, if it differs from the address that `cluster` lists for this process's nodes.
     pub listen: Option<String>,
-    /// The secret that encrypts connections. Without it, all addresses must be on this machine.
+    /// The secret that encrypts connections. The default is the user's [own](Secret::personal), with which all
+    /// addresses must be on this machine.
     pub secret: Option<Secret>,
     /// Whether clients may cut links, for tests.
     pub allows_faults: bool,
@@ -37,7 +40,7 @@ pub struct ProcessSettings {
 }
 
 impl ProcessSettings {
-    /// Creates default settings for a process that runs `nodes`. Connections are not encrypted.
+    /// Creates default settings for a process that runs `nodes`. Only the user's own processes can connect.
     pub fn new(cluster: Deployment, nodes: BTreeSet<NodeId>, data: PathBuf) -> Self {
         Self {
             cluster,
@@ -54,12 +57,13 @@ impl ProcessSettings {
     /// Starts the nodes, and accepts connections. In a new cluster, it first waits until all other processes are up.
     ///
     /// Fails if an address is missing or in use, or if a node can't use its files: they are missing, damaged or in use,
-    /// or were written by another node, by another cluster or with incompatible options.
+    /// are an older copy, or were written by another node, by another cluster or with incompatible options.
     pub fn start(self) -> Result<RunningServer> {
         let config = &self.cluster.config;
         let fresh_nodes = config.build();
         check_encoding(config)?;
-        let address = self.listen_address()?;
+        let secret = self.secret.clone().map_or_else(Secret::personal, Ok)?;
+        let address = self.listen_address(&secret)?;
 
         let nodes: Vec<NodeId> = self.nodes.iter().copied().collect();
         let fault_injection = if self.allows_faults {
@@ -67,12 +71,7 @@ impl ProcessSettings {
         } else {
             FaultInjection::Refused
         };
-        let (network, inboxes) = TcpNetwork::new(
-            self.cluster.clone(),
-            nodes.clone(),
-            self.secret.clone(),
-            fault_injection,
-        );
+        let (network, inboxes) = TcpNetwork::new(self.cluster.clone(), nodes.clone(), secret, fault_injection);
 
         let folder = DataFolder::new(&self.data, config)?;
         let known_members = self.known_members(&folder)?;
@@ -91,19 +90,25 @@ impl ProcessSettings {
             }
         };
         let files = folder.open_nodes(&nodes, &members)?;
+        let (exit_sender, exits) = channel();
+        // A single server has no other member that could know better.
+        let witness = (config.servers > 1)
+            .then(|| self.start_witness(&folder, &members, &files, &network, exit_sender.clone()))
+            .transpose()?;
         network.join(PeerState::Running(members.clone()));
 
-        let (exit_sender, exits) = channel();
         for ((node, inbox), files) in nodes.into_iter().zip(inboxes).zip(files) {
             let fresh_node = fresh_nodes[node.index()].clone();
             let host = NodeHost::with_files(node, fresh_node, files, config, network.clone());
-            let memo = folder.open_memo(node, &members)?;
-            let mut host = host.keeping_memo(memo).printing_events(self.prints_events);
+            let mut host = host.printing_events(self.prints_events);
             let path = folder.node_path(node);
             let storage_error = move |why| error_at(&path, why);
             // Boot on this thread, so that damaged files are reported before the process accepts connections.
             host.boot().map_err(&storage_error)?;
             folder.record_boot(node, &members)?;
+            if let Some(witness) = &witness {
+                host.report_to(witness.clone())?;
+            }
 
             let exit_sender = exit_sender.clone();
             thread::spawn(move || {
@@ -117,6 +122,24 @@ impl ProcessSettings {
             listen(&network, &address)?;
         }
         Ok(RunningServer { address, exits })
+    }
+
+    /// Connects a witness to the network. `files` has those of this process's nodes, in order.
+    fn start_witness(
+        &self,
+        folder: &DataFolder,
+        members: &MemberIds,
+        files: &[NodeFiles],
+        network: &Arc<TcpNetwork>,
+        exits: Sender<Result<()>>,
+    ) -> Result<Arc<Witness>> {
+        let sizes = files.iter().map(NodeFiles::size);
+        let sizes = self.nodes.iter().copied().zip(sizes).collect();
+        let announcer = network.clone();
+        let announce = Box::new(move |lineages| announcer.announce(&lineages));
+        let witness = Arc::new(Witness::open(folder.clone(), members.clone(), sizes, announce, exits)?);
+        network.set_witness(witness.clone());
+        Ok(witness)
     }
 
     /// Returns the members of the cluster, or `None` if this process has to ask the others for their IDs. Creates the
@@ -139,7 +162,7 @@ impl ProcessSettings {
     }
 
     /// Checks all addresses. Returns the one to accept connections at.
-    fn listen_address(&self) -> Result<String> {
+    fn listen_address(&self, secret: &Secret) -> Result<String> {
         let Deployment { config, addresses } = &self.cluster;
         let names = Names::new(config);
         if let Some(missing) = config.server_ids().find(|node| !addresses.contains_key(node)) {
@@ -148,7 +171,7 @@ impl ProcessSettings {
                 "--peers has no address for {name}: add {name}=HOST:PORT"
             )));
         }
-        check_addresses("--peers", addresses.values(), self.secret.as_ref())?;
+        secret.check_addresses("--peers", addresses.values())?;
 
         let own_address = self.nodes.first().and_then(|node| addresses.get(node));
         let Some(own_address) = own_address.filter(|address| nodes_at(addresses, address) == self.nodes) else {
@@ -158,7 +181,7 @@ impl ProcessSettings {
         };
 
         let listen = self.listen.as_ref().unwrap_or(own_address);
-        check_addresses("--listen", [listen], self.secret.as_ref())?;
+        secret.check_addresses("--listen", [listen])?;
         Ok(listen.clone())
     }
 }

@@ -12,13 +12,14 @@ use kvs_process::message::{Call, Message, Watch};
 use kvs_process::model::{KVSOperation, KVSResponse, Key, OperationKind, Outcome};
 use kvs_process::options::OptionValue;
 use kvs_process::process::NodeId;
+use kvs_process::routing::map::ShardMap;
 use kvs_process::store::{Catalog, ClusterConfig, Node};
 use kvs_sim::{Input, Refusal, Sim};
 
 use crate::client::{discover, random_client_id, random_session};
-use crate::encryption::Secret;
 use crate::host::{Inbox, InboxMessage, NodeHost, Transport};
 use crate::network::{FaultInjection, PeerState, TcpNetwork};
+use crate::secret::Secret;
 use crate::{Error, Result, error};
 
 /// How long a server may take to accept the client's connection. Slower servers are treated as down.
@@ -27,6 +28,7 @@ const CONNECT_TIMEOUT: Duration = Duration::from_millis(300);
 /// A client that runs on its caller's thread, and sends requests only to servers that were reachable when it connected.
 pub(crate) struct ClientSession {
     config: ClusterConfig,
+    shard_map: ShardMap,
     /// The IDs of the members, which no other cluster has.
     cluster: PeerState,
     id: NodeId,
@@ -38,8 +40,8 @@ pub(crate) struct ClientSession {
 impl ClientSession {
     /// Connects to the cluster of the servers at `addresses`. Requests go to the first of these servers that is up,
     /// unless their key belongs to another shard.
-    pub(crate) fn open(addresses: &[String], secret: Option<Secret>, catalog: &Catalog) -> Result<Self> {
-        let (cluster, contacted) = discover(addresses, secret.as_ref(), catalog)?;
+    pub(crate) fn open(addresses: &[String], secret: Secret, catalog: &Catalog) -> Result<Self> {
+        let (cluster, contacted) = discover(addresses, &secret, catalog)?;
         let config = cluster.config.clone();
         let id = random_client_id();
         let (network, inboxes) = TcpNetwork::new(cluster, [id], secret, FaultInjection::Refused);
@@ -58,6 +60,7 @@ impl ClientSession {
             .in_session(random_session())
             .restricted_to(first, is_up);
         Ok(Self {
+            shard_map: config.initial_shard_map(),
             config,
             cluster: contacted.state,
             id,
@@ -69,6 +72,11 @@ impl ClientSession {
 
     pub(crate) fn config(&self) -> &ClusterConfig {
         &self.config
+    }
+
+    /// Returns the shards with all their servers. The client's own map has only those that were reachable.
+    pub(crate) fn shard_map(&self) -> &ShardMap {
+        &self.shard_map
     }
 
     pub(crate) fn has_same_cluster(&self, other: &Self) -> bool {
@@ -99,6 +107,21 @@ impl ClientSession {
 
         let to = servers.first().copied().flatten();
         self.run(vec![Call { op, to }])?.pop().ok_or_else(stopped_error)
+    }
+
+    /// Runs a read that only this server may answer. It has a session of its own, which has seen nothing so far.
+    pub(crate) fn read_at(&mut self, server: NodeId, op: KVSOperation) -> Result<Outcome> {
+        self.check_call(&op)?;
+        let pinned = self
+            .config
+            .new_client(0)
+            .in_session(random_session())
+            .restricted_to(server, |node| node == server);
+
+        let usual = std::mem::replace(&mut self.client, pinned);
+        let outcomes = self.run(vec![Call { op, to: Some(server) }]);
+        self.client = usual;
+        outcomes?.pop().ok_or_else(stopped_error)
     }
 
     /// Runs operations in order, such as the steps of a transaction, without adding any reads. Runs nothing unless the
@@ -174,7 +197,8 @@ impl ClientSession {
         router.server(shard).filter(|_| !router.fails_over())
     }
 
-    fn check_call(&self, op: &KVSOperation) -> Result<()> {
+    /// Fails if the store doesn't support an operation.
+    pub(crate) fn check_call(&self, op: &KVSOperation) -> Result<()> {
         // Such a store would confirm the put, and keep the value forever.
         if matches!(op, KVSOperation::PutFor(..))
             && self.config.option("expiration") == Some(OptionValue::Switch(false))

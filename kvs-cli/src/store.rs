@@ -5,7 +5,7 @@ use std::path::Path;
 use kvs_lesson::author::is_rust_file;
 use kvs_process::data::spelling::did_you_mean;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, OptionError, Role, Sites, Store};
+use kvs_process::store::{Catalog, ClusterConfig, DistinctOptions, Names, OptionError, Role, Sites, Store};
 
 use crate::data_folder::DataFolder;
 use crate::{Result, error};
@@ -145,6 +145,18 @@ fn default_to_disk(config: &mut ClusterConfig, options: &[String]) -> Result<()>
         }
     }
     Ok(())
+}
+
+/// Looks up a server by the name that the user has given to `option`.
+pub(crate) fn parse_server(config: &ClusterConfig, option: &str, name: &str) -> Result<NodeId> {
+    let names = Names::new(config);
+    names.node(name).filter(|node| config.is_server(*node)).ok_or_else(|| {
+        let servers: Vec<_> = config.server_ids().map(|node| names.name(node)).collect();
+        error(format!(
+            "{option}: there is no node `{name}`; this store has {}",
+            servers.join(", ")
+        ))
+    })
 }
 
 /// Distributes the servers of each role evenly over at most this many processes. Returns the servers of each process.

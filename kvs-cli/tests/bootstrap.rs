@@ -1,25 +1,39 @@
 //! Nodes that are started by hand form a cluster once, and then accept only its members.
 
 use std::fs;
+use std::path::PathBuf;
 
 use tempfile::{TempDir, tempdir};
 
 use crate::program::assert_contains;
-use crate::servers::{Result, Server, free_addresses, read_tree, refusal_of_s1, used_folder, wait_for_bootstrap};
+use crate::servers::{
+    Result, Server, ask_until_answered, free_addresses, read_tree, refusal_of_s1, used_folder, wait_for_bootstrap,
+};
 
 /// A Raft cluster whose three nodes are started by hand, each with a data folder of its own.
-struct Machines {
+pub(crate) struct Machines {
     /// The addresses of S1, S2 and S3.
     addresses: [String; 3],
     root: TempDir,
 }
 
 impl Machines {
-    fn new() -> Result<Self> {
+    pub(crate) fn new() -> Result<Self> {
         Ok(Self {
             addresses: free_addresses()?,
             root: tempdir()?,
         })
+    }
+
+    /// Returns the folder of a node, inside its own data folder.
+    pub(crate) fn folder(&self, name: &str) -> PathBuf {
+        self.root.path().join(name).join(name)
+    }
+
+    pub(crate) fn ask(&self, words: &str) -> String {
+        // The servers may still be starting.
+        let mut replies = (0..200).map(|_| ask_until_answered(&self.addresses.join(","), words));
+        replies.find(|reply| !reply.is_empty()).unwrap_or_default()
     }
 
     fn peers(&self) -> String {
@@ -27,11 +41,11 @@ impl Machines {
         format!("S1={first},S2={second},S3={third}")
     }
 
-    fn start(&self, name: &str) -> Result<Server> {
+    pub(crate) fn start(&self, name: &str) -> Result<Server> {
         Server::start("raft", name, &self.peers(), &self.root.path().join(name))
     }
 
-    fn start_all(&self) -> Result<[Server; 3]> {
+    pub(crate) fn start_all(&self) -> Result<[Server; 3]> {
         wait_for_bootstrap([self.start("S1")?, self.start("S2")?, self.start("S3")?])
     }
 }
@@ -81,17 +95,22 @@ fn a_node_that_crashed_during_the_bootstrap_can_still_join() -> Result<()> {
     let data = machines.root.path().join("S1");
     let files_while_waiting = read_tree(&data)?;
     drop(first);
-    let [first, _second, _third] = machines.start_all()?;
+    drop(machines.start_all()?);
 
-    // This is what S1 has if it crashes after the others have got its ID.
-    drop(first);
+    // This is what the nodes have if S1 crashes after the others have got its ID.
+    for name in ["S2", "S3"] {
+        fs::remove_file(machines.folder(name).join("seen"))?;
+    }
     fs::remove_dir_all(&data)?;
     fs::create_dir_all(data.join("S1"))?;
     for (path, content) in files_while_waiting {
         fs::write(path, content)?;
     }
 
-    machines.start("S1")?.wait_for_line("accepts connections")?;
+    let mut second = machines.start("S2")?;
+    second.wait_for_line("accepts connections")?;
+    let _first = machines.start("S1")?;
+    assert_eq!(machines.ask("put x 1"), "ok\n");
     Ok(())
 }
 

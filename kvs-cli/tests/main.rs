@@ -24,6 +24,7 @@ mod lab;
 mod maelstrom;
 mod mdbook;
 mod my_kvs;
+mod other_users;
 mod output;
 mod program;
 mod run;

@@ -181,3 +181,17 @@ fn a_killed_server_starts_again_at_once() -> Result<()> {
     }
     Ok(())
 }
+
+#[test]
+fn a_cluster_that_cannot_write_its_log_names_that_file() -> Result<()> {
+    let data = used_folder("local")?;
+    let log = data.path().join("process-1.log");
+    // Unlike a read-only folder, this also stops the superuser.
+    fs::remove_file(&log)?;
+    fs::create_dir(&log)?;
+
+    let (cluster, _) = start_cluster("local", data.path())?;
+
+    assert_contains(&cluster.refusal()?, "process-1.log: can't write this log file");
+    Ok(())
+}

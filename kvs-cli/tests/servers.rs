@@ -274,8 +274,9 @@ pub(crate) fn refusal_of_s1(store: &str, peers: &str, data: &Path) -> Result<Ref
 pub(crate) fn find_in_files(folder: &Path, text: &str) -> Result<Option<(PathBuf, usize)>> {
     for entry in fs::read_dir(folder)? {
         let path = entry?.path();
-        // The record of syncs repeats the last bytes of each file.
-        if path.with_extension("").ends_with("synced") {
+        // The record of syncs repeats the last bytes of each file, and that of the node has random digits.
+        let stem = path.with_extension("");
+        if ["synced", "node", "record"].iter().any(|name| stem.ends_with(name)) {
             continue;
         }
         if let Some(place) = fs::read(&path)?

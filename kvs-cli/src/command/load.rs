@@ -55,7 +55,7 @@ impl Arguments {
         library: &Library,
     ) -> Result<Status> {
         let (servers, secret) = self.connection.resolve(global_options)?;
-        let (cluster, _) = discover(&servers, secret.as_ref(), library.catalog())?;
+        let (cluster, _) = discover(&servers, &secret, library.catalog())?;
         if !cluster.config.workload().has_keys() {
             return Err(error(
                 "load sends puts and gets, but this store keeps a counter or a set",
@@ -64,7 +64,7 @@ impl Arguments {
 
         let load = Load::default();
         let period = &Period::until_interrupted(self.seconds).map_err(|why| error(why.to_string()))?;
-        let mut clients = connect(&servers, secret, CLIENTS, &load.history_hook(), library.catalog())?;
+        let mut clients = connect(&servers, Some(secret), CLIENTS, &load.history_hook(), library.catalog())?;
 
         let has_transactions = cluster.config.timestamp_server().is_some();
         match self.rate {

@@ -13,7 +13,7 @@ use serde_json::json;
 use super::outcome;
 use super::output::{OutputFormat, Status, say, warn};
 use super::steps::{self, parse_ttl};
-use crate::encryption::Secret;
+use crate::secret::Secret;
 use crate::session::ClientSession;
 use crate::{Result, error};
 
@@ -28,7 +28,7 @@ pub(super) struct ConnectionOptions {
     /// those of `kvs serve`]
     #[arg(long, value_name = "HOST:PORT")]
     server: Option<String>,
-    /// For requests: the file with the secret of the cluster, if it has one
+    /// For requests: the file with the secret of the cluster [default: that of your local clusters]
     #[arg(long, value_name = "FILE")]
     secret: Option<PathBuf>,
 }
@@ -40,7 +40,7 @@ impl ConnectionOptions {
 
     /// Returns the server addresses and the secret to use. `self` holds the options that were given after the
     /// subcommand, and `before` holds those given before it.
-    pub(super) fn resolve(self, before: Self) -> Result<(Vec<String>, Option<Secret>)> {
+    pub(super) fn resolve(self, before: Self) -> Result<(Vec<String>, Secret)> {
         let servers =
             at_most_once("--server", self.server, before.server)?.or_else(|| std::env::var("KVS_SERVER").ok());
         let servers = servers
@@ -50,7 +50,7 @@ impl ConnectionOptions {
             .map(str::to_owned)
             .collect();
         let secret = at_most_once("--secret", self.secret, before.secret)?;
-        Ok((servers, secret.as_deref().map(Secret::read).transpose()?))
+        Ok((servers, Secret::read_or_personal(secret.as_deref())?))
     }
 }
 

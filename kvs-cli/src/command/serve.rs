@@ -11,17 +11,17 @@ use std::{io, thread};
 use clap::value_parser;
 use kvs_lesson::library::Library;
 use kvs_process::process::NodeId;
-use kvs_process::store::{Catalog, ClusterConfig, Names};
+use kvs_process::store::{Catalog, ClusterConfig};
 use serde_json::json;
 
 use super::output::{BOLD, OutputFormat, Status, paint, say, warn};
 use crate::cluster::{ClusterSettings, LocalCluster, absolute, shell_quote};
 use crate::data_folder::DataFolder;
-use crate::encryption::Secret;
 use crate::maelstrom::{self, MaelstromWorkload};
 use crate::network::{Addresses, Deployment};
+use crate::secret::Secret;
 use crate::server::{ProcessSettings, check_encoding};
-use crate::store::{parse_store_for, parse_store_in_memory, split_store};
+use crate::store::{parse_server, parse_store_for, parse_store_in_memory, split_store};
 use crate::survival::Availability;
 use crate::{Result, assign_servers, error, log, survival};
 
@@ -47,7 +47,8 @@ pub(super) struct Arguments {
     /// The folder for the files, with a subfolder for each node [default: kvs-data/STORE]
     #[arg(long, value_name = "FOLDER")]
     data: Option<PathBuf>,
-    /// Encrypt connections with the secret in this file. Required unless all addresses are on this machine
+    /// The file with the cluster's secret. Required unless all addresses are on this machine [default: one that only
+    /// you can read]
     #[arg(long, value_name = "FILE")]
     secret: Option<PathBuf>,
     /// Log protocol events, such as elections
@@ -340,17 +341,6 @@ fn wait_for_start(cluster: &mut LocalCluster) -> Result<()> {
         ));
     }
     Ok(())
-}
-
-fn parse_server(config: &ClusterConfig, option: &str, name: &str) -> Result<NodeId> {
-    let names = Names::new(config);
-    names.node(name).filter(|node| config.is_server(*node)).ok_or_else(|| {
-        let servers: Vec<_> = config.server_ids().map(|node| names.name(node)).collect();
-        error(format!(
-            "{option}: there is no node `{name}`; this store has {}",
-            servers.join(", ")
-        ))
-    })
 }
 
 fn parse_peers(config: &ClusterConfig, peers: &str) -> Result<Addresses> {

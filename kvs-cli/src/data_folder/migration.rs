@@ -1,6 +1,6 @@
-//! Migrates a node's folder from version 1, whose files have no headers. Version 2 needs no change to its data files.
+//! Migrates a node's folder from earlier versions. Only the data files of version 1 change, because they lack headers.
 //!
-//! A crash can interrupt this at any point, and the next start continues:
+//! A crash can interrupt that at any point, and the next start continues:
 //!
 //! 1. `node.json` gets the version 1. The program that wrote the folder doesn't know that field, so it now refuses the
 //!    folder. It would take the headers for damage.
@@ -14,8 +14,10 @@ use std::path::Path;
 
 use kvs_process::disk::frame::take_body;
 
+use super::contents::{FileNames, INCARNATIONS_FILE, LEDGER_FILE, MEMO_FILE};
 use super::node_record::{NodeRecord, VERSION};
-use super::{INCARNATIONS_FILE, NODE_FILE, is_data_file, list, record};
+use super::owner::Owner;
+use super::{NODE_FILE, record};
 
 /// The version whose files have no headers.
 pub(super) const HEADERLESS: u64 = 1;
@@ -27,12 +29,12 @@ pub(super) fn lacks_headers(folder: &Path) -> io::Result<bool> {
         result => result,
     };
     let begins_with_count = read(INCARNATIONS_FILE)?.starts_with(b".");
-    let begins_with_frame = take_body(&mut read("synced")?.as_slice()).is_some();
+    let begins_with_frame = take_body(&mut read(LEDGER_FILE)?.as_slice()).is_some();
     Ok(begins_with_count || begins_with_frame)
 }
 
 /// Puts `header` before each data file in the folder of `node`, whose version is [`HEADERLESS`].
-pub(super) fn add_headers(folder: &Path, mut node: NodeRecord, header: &[u8]) -> io::Result<()> {
+pub(super) fn add_headers(folder: &Path, mut node: NodeRecord, header: &[u8], names: FileNames) -> io::Result<()> {
     // A running node holds the same lock.
     let lock = File::open(folder)?;
     lock.try_lock().map_err(|why| match why {
@@ -41,12 +43,7 @@ pub(super) fn add_headers(folder: &Path, mut node: NodeRecord, header: &[u8]) ->
     })?;
     record::write(&folder.join(NODE_FILE), &node)?;
 
-    for name in list(folder)? {
-        let path = folder.join(&name);
-        let needs_header = name == INCARNATIONS_FILE || is_data_file(&name.to_string_lossy());
-        if !needs_header || !path.is_file() {
-            continue;
-        }
+    for path in names.files_with_headers(folder)? {
         let content = fs::read(&path)?;
         if !content.is_empty() && !content.starts_with(header) {
             record::replace(&path, &[header, &content].concat())?;
@@ -55,4 +52,14 @@ pub(super) fn add_headers(folder: &Path, mut node: NodeRecord, header: &[u8]) ->
 
     node.version = Some(VERSION);
     record::write(&folder.join(NODE_FILE), &node)
+}
+
+/// Removes the file in which a Raft server of version 3 has noted its newest committed request.
+pub(super) fn remove_memo(folder: &Path) -> io::Result<()> {
+    let path = folder.join(MEMO_FILE);
+    // Without a header, it is someone else's.
+    if Owner::named_in(&path)?.is_empty() {
+        return Ok(());
+    }
+    fs::remove_file(path)
 }

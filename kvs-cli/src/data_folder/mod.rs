@@ -1,7 +1,8 @@
 //! The folder of `--data`, which knows its cluster and its nodes.
 //!
 //! ```text
-//! S1/node.json     the folder's version, the node's name and ID, and its cluster: store, fixed options and member IDs
+//! S1/node.json     version, lineage, the node's name and ID, and its cluster: store, options, member IDs
+//! S1/seen          how far the folders of all members have come
 //! has-cluster      empty; tells a folder that has lost all its nodes from a new one
 //! ```
 //!
@@ -9,18 +10,17 @@
 //! node runs before that list is on its disk. A node that loses its files also loses its ID, so it can't come back as
 //! an empty voter. Each of its data files names its [`owner`], so it can't come back with another's votes either.
 
+mod contents;
 mod format;
-mod memo;
 mod migration;
 mod node_record;
 mod owner;
 mod record;
+mod seen;
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ffi::OsString;
+use std::collections::BTreeMap;
 use std::fmt::Display;
-use std::fs::{self, File, TryLockError};
-use std::io::{self, ErrorKind};
+use std::fs::{File, TryLockError};
 use std::path::{Path, PathBuf};
 use std::thread;
 use std::time::Duration;
@@ -29,21 +29,18 @@ use kvs_process::disk::StorageFault;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 
+use self::contents::{FileNames, list};
 use self::format::DataFormat;
-use self::memo::MEMO_FILE;
-pub(crate) use self::memo::MemoFile;
 use self::migration::HEADERLESS;
 use self::node_record::{ClusterRecord, NodeRecord, VERSION};
 use self::owner::Owner;
+pub(crate) use self::seen::SeenFile;
 use crate::files::{self, NodeFiles};
+use crate::lineage::Lineage;
 use crate::{Error, Result, error, random_u64};
 
 const MARKER_FILE: &str = "has-cluster";
 const NODE_FILE: &str = "node.json";
-/// The file in which `Directory` counts the starts of a node.
-const INCARNATIONS_FILE: &str = "incarnations";
-/// The files in a node's folder that hold none of its data.
-const BOOKKEEPING_FILES: [&str; 4] = [NODE_FILE, record::TEMP_FILE, INCARNATIONS_FILE, MEMO_FILE];
 /// How long the processes of a cluster that was just stopped get to release their locks.
 const EXIT_GRACE: Duration = Duration::from_millis(500);
 
@@ -56,10 +53,12 @@ pub(crate) const LOST_FILES_ADVICE: &str = "A member can't start empty, because 
 pub(crate) type MemberIds = BTreeMap<String, u64>;
 
 /// A data folder, and the store that is to run in it. Several processes can share it, if they run different nodes.
+#[derive(Clone)]
 pub(crate) struct DataFolder {
     path: PathBuf,
     config: ClusterConfig,
     names: Names,
+    file_names: FileNames,
 }
 
 impl DataFolder {
@@ -76,12 +75,22 @@ impl DataFolder {
             path,
             config: config.clone(),
             names: Names::new(config),
+            file_names: FileNames::new(config),
         })
     }
 
     /// Returns the absolute path.
     pub(crate) fn path(&self) -> &Path {
         &self.path
+    }
+
+    /// Returns all servers of the store, whether or not their folders are here.
+    pub(crate) fn servers(&self) -> impl Iterator<Item = NodeId> {
+        self.config.server_ids()
+    }
+
+    pub(crate) fn name(&self, node: NodeId) -> &str {
+        self.names.name(node)
     }
 
     pub(crate) fn node_path(&self, node: NodeId) -> PathBuf {
@@ -275,27 +284,40 @@ impl DataFolder {
             let path = self.node_path(node);
             let header = Owner::new(&record.name, members).header();
             if record.version == Some(HEADERLESS) {
-                migration::add_headers(&path, record, &header).map_err(|why| error_at(&path, why))?;
+                migration::add_headers(&path, record, &header, self.file_names).map_err(|why| error_at(&path, why))?;
             }
-            let files = files::open(&path, &header, &BOOKKEEPING_FILES, &self.config);
+            let kind_of = |name: &str| self.file_names.kind(&path, name);
+            let files = files::open(&path, &header, kind_of, &self.config);
             opened.push(files.map_err(|why| fault_at(&path, why))?);
         }
         Ok(opened)
     }
 
-    /// Reads the memo of a node whose files are open.
-    pub(crate) fn open_memo(&self, node: NodeId, members: &MemberIds) -> Result<MemoFile> {
-        let path = self.node_path(node);
-        let header = Owner::new(self.names.name(node), members).header();
-        MemoFile::read(&path, header).map_err(|why| error_at(&path.join(MEMO_FILE), why))
+    /// Returns the file in which a node notes what it has seen of the members' folders.
+    pub(crate) fn seen_file(&self, node: NodeId, members: &MemberIds) -> SeenFile {
+        SeenFile::new(&self.node_path(node), Owner::new(self.name(node), members).header())
+    }
+
+    /// Reads the lineage of a node whose files are open. Its latest run lacks the size of the files.
+    pub(crate) fn read_lineage(&self, node: NodeId) -> Result<Lineage> {
+        Ok(self.read_existing_node(node)?.runs)
+    }
+
+    /// Durably replaces the lineage of a node whose files are open.
+    pub(crate) fn save_lineage(&self, node: NodeId, runs: Lineage) -> Result<()> {
+        let record = self.read_existing_node(node)?;
+        self.write_node(node, &NodeRecord { runs, ..record })
     }
 
     /// Records that a node has accepted its files, and is going to write them in the current version.
     pub(crate) fn record_boot(&self, node: NodeId, members: &MemberIds) -> Result<()> {
         let mut record = self.read_member(node, members)?;
+        let path = self.node_path(node);
+        record::close_to_others(&path).map_err(|why| error_at(&path, why))?;
         if record.has_run && record.version == Some(VERSION) {
             return Ok(());
         }
+        migration::remove_memo(&path).map_err(|why| error_at(&path, why))?;
         record.has_run = true;
         record.version = Some(VERSION);
         // So far, only another node in this folder may have recorded the cluster.
@@ -307,14 +329,13 @@ impl DataFolder {
     fn read_member(&self, node: NodeId, members: &MemberIds) -> Result<NodeRecord> {
         let path = self.node_path(node);
         let name = self.names.name(node);
-        let lost_files = || error_at(&path, format!("the files of {name} are missing. {LOST_FILES_ADVICE}"));
 
-        let mut record = self.read_node(node)?.ok_or_else(lost_files)?;
+        let mut record = self.read_existing_node(node)?;
         if members.get(name) != Some(&record.id) {
             let why = format!("these files are from another cluster: put this cluster's {name} back");
             return Err(error_at(&path, why));
         }
-        let own_files = count_own_files(&path, &Owner::new(name, members))?;
+        let own_files = self.file_names.count_own_files(&path, &Owner::new(name, members))?;
         if record.version.is_none()
             && own_files == 0
             && migration::lacks_headers(&path).map_err(|why| error_at(&path, why))?
@@ -322,11 +343,27 @@ impl DataFolder {
             record.version = Some(HEADERLESS);
         }
         let owns_files = own_files > 0 || record.version == Some(HEADERLESS);
-        let has_data = owns_files && has_data_files(&path).map_err(|why| error_at(&path, why))?;
+        let has_data = owns_files && self.has_data_files(node)?;
         if record.has_run && !has_data {
-            return Err(lost_files());
+            return Err(self.lost_files_error(node));
         }
         Ok(record)
+    }
+
+    fn read_existing_node(&self, node: NodeId) -> Result<NodeRecord> {
+        self.read_node(node)?.ok_or_else(|| self.lost_files_error(node))
+    }
+
+    fn lost_files_error(&self, node: NodeId) -> Error {
+        let why = format!("the files of {} are missing. {LOST_FILES_ADVICE}", self.name(node));
+        error_at(&self.node_path(node), why)
+    }
+
+    fn has_data_files(&self, node: NodeId) -> Result<bool> {
+        let path = self.node_path(node);
+        self.file_names
+            .has_data_files(&path)
+            .map_err(|why| error_at(&path, why))
     }
 
     /// Reads the record of a node. Returns `None` if its folder is missing or empty, and fails if the files in it may
@@ -341,7 +378,7 @@ impl DataFolder {
                 &folder,
                 format!("these are the files of {owner}, not of {name}: give each node its own folder back"),
             )),
-            None if has_data_files(&folder).map_err(|why| error_at(&folder, why))? => Err(error_at(
+            None if self.has_data_files(node)? => Err(error_at(
                 &path,
                 "this file is missing, so the others here could be any node's: restore it, or choose another --data",
             )),
@@ -362,7 +399,11 @@ impl DataFolder {
                 id: random_u64(),
                 has_run: false,
                 cluster: None,
+                runs: Lineage::default(),
             };
+            let path = self.node_path(node);
+            record::create_folder(&path)
+                .map_err(|why| error_at(&path, format_args!("can't create this folder: {why}")))?;
             self.write_node(node, &record)?;
             ids.insert(record.name, record.id);
         }
@@ -400,45 +441,6 @@ impl DataFolder {
         let folder = File::open(&self.path).map_err(fail)?;
         folder.lock().map_err(fail)?;
         Ok(folder)
-    }
-}
-
-/// Counts the files in a node's folder that name `owner`. Fails if one names another member instead.
-///
-/// A file that names none is left to the checks for damage, so that a replica can still repair it.
-fn count_own_files(folder: &Path, owner: &Owner) -> Result<usize> {
-    let names = list(folder).map_err(|why| error_at(folder, why))?;
-    let mut count = 0;
-    for path in names.iter().map(|name| folder.join(name)).filter(|path| path.is_file()) {
-        let named = Owner::named_in(&path).map_err(|why| error_at(&path, why))?;
-        if named.contains(owner) {
-            count += 1;
-        } else if let Some(other) = named.first() {
-            let why = format!(
-                "this file belongs to {other}, not to {owner}. A member can't use another's files, because confirmed \
-                 writes could be lost. Put its own files back (not an older copy), or run the cluster without it"
-            );
-            return Err(error_at(&path, why));
-        }
-    }
-    Ok(count)
-}
-
-/// Whether a node's folder has data, or the file `synced`, which says what data it should have.
-fn has_data_files(folder: &Path) -> io::Result<bool> {
-    Ok(list(folder)?.iter().any(|name| is_data_file(&name.to_string_lossy())))
-}
-
-fn is_data_file(name: &str) -> bool {
-    let is_from_system = name == "lost+found" || name.starts_with('.');
-    !is_from_system && !BOOKKEEPING_FILES.contains(&name)
-}
-
-/// Returns the names in a folder. A missing folder has none.
-fn list(folder: &Path) -> io::Result<BTreeSet<OsString>> {
-    match fs::read_dir(folder) {
-        Err(why) if why.kind() == ErrorKind::NotFound => Ok(BTreeSet::new()),
-        entries => entries?.map(|entry| Ok(entry?.file_name())).collect(),
     }
 }
 

@@ -5,6 +5,7 @@
 //! | 1 | |
 //! | 2 | a header in each data file, which names its owner |
 //! | 3 | the field `version`, and the file `memo` |
+//! | 4 | the field `runs`, and the file `seen` in place of `memo` |
 //!
 //! A change to the encoding of any file needs a new [`VERSION`], a step in `migration`, and a sample from
 //! `scripts/freeze-data`. The tests in `kvs-cli/tests/stored` fail without them.
@@ -17,9 +18,10 @@ use serde_json::Value;
 
 use super::format::{DataFormat, is_later_release};
 use super::{MemberIds, record};
+use crate::lineage::Lineage;
 
 /// The version of the folders that this program writes.
-pub(super) const VERSION: u64 = 3;
+pub(super) const VERSION: u64 = 4;
 
 /// The identity of a cluster. Every member stores it, and it never changes.
 #[derive(Serialize, Deserialize)]
@@ -48,6 +50,9 @@ pub(super) struct NodeRecord {
     pub has_run: bool,
     /// `None` until the IDs of all members are known.
     pub cluster: Option<ClusterRecord>,
+    /// Empty before version 4, and in a cluster of one server.
+    #[serde(default, skip_serializing_if = "Lineage::is_empty")]
+    pub runs: Lineage,
 }
 
 impl NodeRecord {

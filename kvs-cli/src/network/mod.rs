@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, Write};
 use std::net::{TcpListener, TcpStream};
 use std::sync::mpsc::{Receiver, SyncSender, sync_channel};
-use std::sync::{Arc, Condvar, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, Condvar, Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -30,8 +30,11 @@ use self::wire::{
 pub use self::wire::{LinkFault, PeerInfo, PeerState, inject_faults, query_peer};
 use crate::connection::{ConnectionLimiter, PEER_TIMEOUT, TcpConnection};
 use crate::data_folder::MemberIds;
-use crate::encryption::{HandshakeRole, Incoming, Outgoing, Secret, secure};
+use crate::encryption::{HandshakeRole, Incoming, Outgoing, secure};
 use crate::host::{Inbox, InboxMessage, Transport};
+use crate::lineage::Lineages;
+use crate::secret::Secret;
+use crate::witness::Witness;
 
 /// How many frames can wait to be sent on a connection. Further frames are dropped.
 const QUEUE_CAPACITY: usize = 4_096;
@@ -69,8 +72,10 @@ type WriterQueue = SyncSender<WriterCommand>;
 pub struct TcpNetwork {
     cluster: Deployment,
     state: RwLock<PeerState>,
-    secret: Option<Secret>,
+    secret: Secret,
     fault_injection: FaultInjection,
+    /// Decides which processes are safe to talk to. Clients and single servers have none.
+    witness: OnceLock<Arc<Witness>>,
     /// The inboxes of the nodes in this process.
     local_nodes: BTreeMap<NodeId, SyncSender<InboxMessage>>,
     /// The connections to the nodes of other processes.
@@ -90,7 +95,7 @@ impl TcpNetwork {
     pub fn new(
         cluster: Deployment,
         nodes: impl IntoIterator<Item = NodeId>,
-        secret: Option<Secret>,
+        secret: Secret,
         fault_injection: FaultInjection,
     ) -> (Arc<Self>, Vec<Inbox>) {
         let mut local_nodes = BTreeMap::new();
@@ -106,6 +111,7 @@ impl TcpNetwork {
             state: RwLock::new(PeerState::Bootstrapping(MemberIds::new())),
             secret,
             fault_injection,
+            witness: OnceLock::new(),
             local_nodes,
             remote_nodes: RwLock::default(),
             cuts: RwLock::default(),
@@ -126,6 +132,29 @@ impl TcpNetwork {
             let network = self.clone();
             thread::spawn(move || network.keep_connected(&address, &nodes, &queue, &commands));
         }
+    }
+
+    /// Lets `witness` learn what the other processes have seen. Call it only once, before [`join`](Self::join).
+    pub(crate) fn set_witness(&self, witness: Arc<Witness>) {
+        self.witness.get_or_init(|| witness);
+    }
+
+    /// Sends lineages to each other server process, ahead of all later messages.
+    pub(crate) fn announce(&self, lineages: &Lineages) {
+        let mut addresses = BTreeSet::new();
+        let queues = read_lock(&self.remote_nodes);
+        for (node, address) in &self.cluster.addresses {
+            if let Some(queue) = queues.get(node)
+                && addresses.insert(address)
+            {
+                // If the connection can't keep up, a later announcement makes up for this one.
+                let _ = queue.try_send(WriterCommand::Send(Frame::Seen(lineages.clone())));
+            }
+        }
+    }
+
+    fn learn(&self, lineages: &Lineages) -> io::Result<()> {
+        self.witness.get().map_or(Ok(()), |witness| witness.learn(lineages))
     }
 
     /// Sets what this process tells others in the handshake.
@@ -222,7 +251,7 @@ impl TcpNetwork {
 
     /// Answers the handshake of an incoming connection, and then serves it until it ends.
     fn run_incoming(self: &Arc<Self>, connection: &TcpConnection, name: &str) -> io::Result<()> {
-        let (mut incoming, mut outgoing) = secure(connection, self.secret.as_ref(), HandshakeRole::Responder)?;
+        let (mut incoming, mut outgoing) = secure(connection, &self.secret, HandshakeRole::Responder)?;
         let Frame::Hello(nodes) = read_frame(&mut incoming, HANDSHAKE_BYTES_MAX)? else {
             return Err(protocol_error());
         };
@@ -232,7 +261,8 @@ impl TcpNetwork {
             nodes: self.local_nodes.keys().copied().collect(),
             state: read_lock(&self.state).clone(),
         };
-        write_frame(&mut outgoing, &Frame::Welcome(Box::new(info)))?;
+        let seen = self.witness.get().map(|witness| witness.seen()).unwrap_or_default();
+        write_frame(&mut outgoing, &Frame::Welcome(Box::new(info), seen))?;
         outgoing.flush()?;
         connection.establish()?;
         self.error_log.forget(name);
@@ -309,10 +339,17 @@ impl TcpNetwork {
         self.attempt_finished.notify_all();
     }
 
-    /// Like [`connect`](Self::connect), but also checks that the process has joined the cluster.
+    /// Like [`connect`](Self::connect), but also checks that the process has joined the cluster. The two sides then
+    /// compare what they have seen of the members' folders.
     fn connect_to_member(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
-        let peer = self.connect(address, nodes)?;
+        let mut peer = self.connect(address, nodes)?;
         peer.info.state.check_running()?;
+        if let Some(witness) = self.witness.get() {
+            // Speak first, so that a process on an older copy learns of it even if we hang up.
+            write_frame(&mut peer.outgoing, &Frame::Seen(witness.seen()))?;
+            peer.outgoing.flush()?;
+            witness.learn(&peer.seen)?;
+        }
         Ok(peer)
     }
 
@@ -320,7 +357,7 @@ impl TcpNetwork {
     /// knows our address.
     fn connect(&self, address: &str, nodes: &[NodeId]) -> io::Result<PeerConnection> {
         let local_nodes = self.local_nodes.keys().copied().collect();
-        let peer = wire::connect(address, self.secret.as_ref(), local_nodes)?;
+        let peer = wire::connect(address, &self.secret, local_nodes)?;
         // This comes first, because the advice below would make things worse for a process of another cluster.
         if let PeerState::Running(ours) = &*read_lock(&self.state)
             && let PeerState::Running(theirs) = &peer.info.state
@@ -423,6 +460,7 @@ impl TcpNetwork {
                 }
                 Frame::Envelope { from, to, message } => self.deliver(from, to, message),
                 Frame::Fault(fault) => self.apply_fault(fault)?,
+                Frame::Seen(lineages) => self.learn(&lineages)?,
             }
         }
     }

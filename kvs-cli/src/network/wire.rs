@@ -15,7 +15,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::connection::{PEER_TIMEOUT, TcpConnection};
 use crate::data_folder::MemberIds;
-use crate::encryption::{HandshakeRole, Incoming, Outgoing, Secret, secure};
+use crate::encryption::{HandshakeRole, Incoming, Outgoing, secure};
+use crate::lineage::Lineages;
+use crate::secret::Secret;
 
 const MIB: u32 = 1024 * 1024;
 /// The size limit for frames after the handshake.
@@ -30,12 +32,14 @@ pub(crate) type Addresses = BTreeMap<NodeId, String>;
 pub(super) enum Frame {
     /// Opens the handshake, and lists the nodes that run in the sender's process.
     Hello(Vec<NodeId>),
-    /// The reply to `Hello`.
-    Welcome(Box<PeerInfo>),
+    /// The reply to `Hello`, with what the process has seen of the members' folders.
+    Welcome(Box<PeerInfo>, Lineages),
     /// A message from one node to another.
     Envelope { from: NodeId, to: NodeId, message: Message },
     /// Asks the receiver to cut or heal links.
     Fault(LinkFault),
+    /// Tells how far the folders of some members have come.
+    Seen(Lineages),
 }
 
 /// How a server process describes itself and its cluster in the handshake.
@@ -87,10 +91,11 @@ pub(super) struct PeerConnection {
     pub(super) incoming: Incoming,
     pub(super) outgoing: Outgoing,
     pub(super) info: PeerInfo,
+    pub(super) seen: Lineages,
 }
 
 /// Asks the process at `address` to describe itself and its cluster. Fails if its nodes don't run yet.
-pub fn query_peer(address: &str, secret: Option<&Secret>) -> io::Result<PeerInfo> {
+pub fn query_peer(address: &str, secret: &Secret) -> io::Result<PeerInfo> {
     let info = connect(address, secret, Vec::new())?.info;
     info.state.check_running()?;
     Ok(info)
@@ -98,7 +103,7 @@ pub fn query_peer(address: &str, secret: Option<&Secret>) -> io::Result<PeerInfo
 
 /// Tells the process at `address` to cut or heal network links. That process must have been started with
 /// `--allow-faults`.
-pub fn inject_faults(address: &str, secret: Option<&Secret>, faults: &[LinkFault]) -> io::Result<()> {
+pub fn inject_faults(address: &str, secret: &Secret, faults: &[LinkFault]) -> io::Result<()> {
     let mut outgoing = connect(address, secret, Vec::new())?.outgoing;
     for &fault in faults {
         write_frame(&mut outgoing, &Frame::Fault(fault))?;
@@ -107,7 +112,7 @@ pub fn inject_faults(address: &str, secret: Option<&Secret>, faults: &[LinkFault
 }
 
 /// Tries each IP address that `address` resolves to, and performs the handshake with the first one that accepts.
-pub(super) fn connect(address: &str, secret: Option<&Secret>, local_nodes: Vec<NodeId>) -> io::Result<PeerConnection> {
+pub(super) fn connect(address: &str, secret: &Secret, local_nodes: Vec<NodeId>) -> io::Result<PeerConnection> {
     let mut last_error = io::Error::other("this host name has no IP address");
     for address in address.to_socket_addrs()? {
         match TcpStream::connect_timeout(&address, PEER_TIMEOUT) {
@@ -118,13 +123,13 @@ pub(super) fn connect(address: &str, secret: Option<&Secret>, local_nodes: Vec<N
     Err(last_error)
 }
 
-fn handshake(stream: TcpStream, secret: Option<&Secret>, local_nodes: Vec<NodeId>) -> io::Result<PeerConnection> {
+fn handshake(stream: TcpStream, secret: &Secret, local_nodes: Vec<NodeId>) -> io::Result<PeerConnection> {
     let connection = TcpConnection::new(stream)?;
     let (mut incoming, mut outgoing) = secure(&connection, secret, HandshakeRole::Initiator)?;
 
     write_frame(&mut outgoing, &Frame::Hello(local_nodes))?;
     outgoing.flush()?;
-    let Frame::Welcome(info) = read_frame(&mut incoming, HANDSHAKE_BYTES_MAX)? else {
+    let Frame::Welcome(info, seen) = read_frame(&mut incoming, HANDSHAKE_BYTES_MAX)? else {
         return Err(protocol_error());
     };
 
@@ -134,16 +139,16 @@ fn handshake(stream: TcpStream, secret: Option<&Secret>, local_nodes: Vec<NodeId
         incoming,
         outgoing,
         info: *info,
+        seen,
     })
 }
 
 /// Rewords the common errors of a handshake, so that the user can tell what to fix.
-fn explain_failure(why: io::Error, secret: Option<&Secret>) -> io::Error {
+fn explain_failure(why: io::Error, secret: &Secret) -> io::Error {
     match why.kind() {
-        io::ErrorKind::UnexpectedEof => io::Error::other(match secret {
-            Some(_) => "it closed the connection: both sides need the same --secret",
-            None => "it closed the connection: add its --secret",
-        }),
+        io::ErrorKind::UnexpectedEof => {
+            io::Error::other(format!("it closed the connection: {}", secret.explain_mismatch()))
+        }
         io::ErrorKind::TimedOut => {
             let seconds = PEER_TIMEOUT.as_secs();
             let why = format!("it accepted the connection, but didn't reply within {seconds} seconds");

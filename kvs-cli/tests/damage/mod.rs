@@ -5,6 +5,7 @@ mod every_file;
 mod old_copy;
 mod owners;
 mod single_server;
+mod stray_files;
 mod unknown_records;
 
 use std::fs;

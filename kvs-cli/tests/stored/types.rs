@@ -17,9 +17,10 @@ use crate::servers::{Result, read_tree};
 /// The types that are written to files, or into the byte strings of other types. A name stands for all types that have
 /// it, such as the `Record` of each store.
 const ROOTS: [&str; 22] = [
-    // Journals and memos.
+    // The file `seen`.
+    "Lineages",
+    // Journals.
     "Checkpoint",
-    "CommittedRequest",
     "Durable",
     "Record",
     "Registers",
@@ -118,10 +119,12 @@ fn serde_attributes(attributes: &[Attribute]) -> String {
     attributes.map(|attribute| format!(" {}", tokens(attribute))).collect()
 }
 
-/// Returns the definitions in the crates of the built-in stores, by name.
+/// Returns the definitions in the crates of the built-in stores, and those of lineages, by name.
 fn all_definitions(repository: &Path) -> Result<BTreeMap<String, Vec<Definition>>> {
     let mut files = read_tree(&repository.join("kvs-core/src"))?;
     files.extend(read_tree(&repository.join("crates/kvs-process/src"))?);
+    let lineage = repository.join("kvs-cli/src/lineage.rs");
+    files.insert(lineage.clone(), fs::read(lineage)?);
     files.retain(|path, _| path.extension().is_some_and(|extension| extension == "rs"));
     files.retain(|path, _| !path.parent().is_some_and(|folder| folder.ends_with("tests")));
 

@@ -87,11 +87,6 @@ impl Machine {
         self.dedupe && !matches!(request.op, KVSOperation::Transaction(_))
     }
 
-    /// Whether executing this request leaves a trace in the client table.
-    pub(crate) fn will_remember(&self, request: &Request) -> bool {
-        self.deduplicates(request) && self.accepts(request) && !matches!(request.op, KVSOperation::Move(_))
-    }
-
     /// Executes the next request of the log, and returns its response. With deduplication, a retry just gets the
     /// original response again.
     ///

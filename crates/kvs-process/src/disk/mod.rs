@@ -129,8 +129,6 @@ pub struct Disk {
     /// For each file with flipped bits, its length and the last bytes that it would have if no bit had flipped.
     #[serde(skip)]
     ends_before_rot: SortedMap<String, SyncedEnd>,
-    #[serde(skip)]
-    memo: Option<Vec<u8>>,
 }
 
 impl Disk {
@@ -156,17 +154,6 @@ impl Disk {
     /// Whether a bit has [flipped](Self::rot), or a file was [damaged](Self::damage), since the disk was new.
     pub fn has_rotted(&self) -> bool {
         self.has_rotted
-    }
-
-    /// Returns the memo: a few bytes that a real process keeps through a restart. They cost no sync, so a power failure
-    /// can leave an earlier memo, or an empty one. None in the simulator, which keeps no memos.
-    pub fn memo(&self) -> Option<&[u8]> {
-        self.memo.as_deref()
-    }
-
-    /// Replaces the [memo](Self::memo). A real process saves it once all earlier writes are durable.
-    pub fn set_memo(&mut self, memo: Vec<u8>) {
-        self.memo = Some(memo);
     }
 
     /// The number of the newest write.

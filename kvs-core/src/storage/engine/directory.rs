@@ -118,6 +118,22 @@ impl Directory {
         self.ledger.entries().get(file).map_or(0, |entry| entry.end.length)
     }
 
+    /// Returns the files whose synced data the ledger tracks, including those that are missing.
+    pub fn tracked_files(&self) -> impl Iterator<Item = &String> {
+        self.ledger.entries().keys().filter(|file| *file != INCARNATIONS)
+    }
+
+    /// Fails if another program has removed, moved or replaced the directory.
+    pub fn check_in_place(&self) -> Result<(), StorageFault> {
+        self.path(".").map(drop)
+    }
+
+    /// Stops tracking a file, so that it may change or disappear. The file itself stays as it is.
+    pub fn untrack(&mut self, file: &str) -> Result<(), StorageFault> {
+        self.handles.get_mut().remove(file);
+        self.forget(&[file])
+    }
+
     fn find_losses(&mut self) -> Result<(), StorageFault> {
         for (file, entry) in self.ledger.entries().iter().filter(|(file, _)| *file != INCARNATIONS) {
             let found = self.read_content(file, entry.from, entry.end.length - entry.from)?;

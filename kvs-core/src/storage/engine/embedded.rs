@@ -355,8 +355,14 @@ fn check_is_new(files: &dyn Files, options: EmbeddedDbOptions) -> Result<(), Sto
     }
 }
 
+/// Whether this engine could have written a file of this name.
+pub(super) fn is_own_file(name: &str) -> bool {
+    is_log_or_table(name) || name == MANIFEST || name == NEW_MANIFEST
+}
+
 fn is_log_or_table(name: &str) -> bool {
-    name.starts_with(LOG_PREFIX) || name.starts_with(TABLE_PREFIX)
+    let number = name.strip_prefix(LOG_PREFIX).or(name.strip_prefix(TABLE_PREFIX));
+    number.is_some_and(|number| number.parse::<u64>().is_ok())
 }
 
 fn log_name(number: u64) -> String {

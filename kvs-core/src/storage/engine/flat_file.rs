@@ -24,7 +24,7 @@ use super::{
 /// The file of a flat file store.
 pub const STORE_FILE: &str = "store.jsonl";
 /// The temporary file that new content is written to. It is then renamed to replace the store's file.
-const REPLACEMENT: &str = "store.jsonl.new";
+pub(super) const REPLACEMENT: &str = "store.jsonl.new";
 
 /// Returns how many bytes at the end of a flat file belong to no intact block.
 pub fn unreadable_bytes(content: &[u8]) -> u64 {

@@ -68,6 +68,11 @@ pub use range::KeyRange;
 use serde::{Deserialize, Serialize};
 pub use version::{ExpectedVersion, Generation, Version, Versioned, admit_delete, admit_put};
 
+/// Whether one of the built-in engines could have written a file of this name.
+pub fn is_engine_file(name: &str) -> bool {
+    embedded::is_own_file(name) || name == STORE_FILE || name == flat_file::REPLACEMENT
+}
+
 /// A change to one key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Change {

@@ -15,7 +15,6 @@ use kvs_process::process::{NodeId, StoreContext};
 use serde::{Deserialize, Serialize};
 
 use super::log::{Entry, Log, Position};
-use super::rollback::RollbackGuard;
 use super::{Cx, Raft, Rule};
 use crate::storage::MachineSnapshot;
 
@@ -110,7 +109,6 @@ impl Raft {
     ///
     /// Fails if the hard state is damaged, too.
     fn recover(&mut self, cx: &mut Cx<'_>) -> Result<Option<Durable>, StorageFault> {
-        self.rollback_guard = RollbackGuard::recover(cx.disk())?;
         let damaged = match self.journal.recover(cx.disk()) {
             Ok(found) => return Ok(found.map(|(durable, records)| durable.replay(records))),
             Err(damaged) => *damaged,

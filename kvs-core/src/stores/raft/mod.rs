@@ -48,9 +48,6 @@
 //! copy of the three values is damaged, the server refuses to start. This follows Alagappan et al., *Protocol-Aware
 //! Recovery for Consensus-Based Storage*, FAST 2018, sections 3.3 and 3.4.
 //!
-//! A disk that was replaced by an older copy looks intact. In real processes, the other servers detect the entries that
-//! the cluster loses this way: see `rollback.rs`.
-//!
 //! # Messages
 //!
 //! `PreVote` and `RequestVote` carry the last position of the sender's log. `AppendEntries` carries the position before
@@ -204,7 +201,6 @@ mod message;
 mod options;
 mod reads;
 mod replication;
-mod rollback;
 mod show;
 mod store;
 #[cfg(test)]
@@ -228,7 +224,6 @@ use serde::Serialize;
 
 use self::disk::RaftJournal;
 use self::leadership::Leadership;
-use self::rollback::RollbackGuard;
 pub use self::store::store;
 use crate::consensus::{Agreement, AgreementProgress, ReplicaContext};
 use crate::storage::MachineSnapshot;
@@ -327,9 +322,6 @@ pub struct Raft {
     role: RaftRole,
     #[serde(skip)]
     journal: RaftJournal,
-    /// None in the simulator.
-    #[serde(skip)]
-    rollback_guard: Option<RollbackGuard>,
 }
 
 impl Protocol for Raft {
@@ -409,7 +401,6 @@ impl Raft {
             requested: None,
             role: RaftRole::Follower,
             journal: RaftJournal::default(),
-            rollback_guard: None,
         }
     }
 
@@ -431,9 +422,7 @@ impl Raft {
                     self.reject_old_leader(from, term, round, cx);
                 } else {
                     self.follow(from, term, cx);
-                    if self.check_leader(from, message, cx) {
-                        self.on_append_entries(from, prev, entries, commit, round, cx);
-                    }
+                    self.on_append_entries(from, prev, entries, commit, round, cx);
                 }
             }
             Message::AppendReply { term, round, result } => {
@@ -450,9 +439,7 @@ impl Raft {
                     self.reject_old_leader(from, term, round, cx);
                 } else {
                     self.follow(from, term, cx);
-                    if self.check_leader(from, message, cx) {
-                        self.on_install_snapshot(from, last, machine, members.clone(), round, cx);
-                    }
+                    self.on_install_snapshot(from, last, machine, members.clone(), round, cx);
                 }
             }
         }

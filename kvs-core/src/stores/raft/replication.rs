@@ -135,7 +135,7 @@ impl Raft {
     }
 
     #[track_caller]
-    pub(super) fn send_append_reply(&self, leader: NodeId, round: u64, result: AppendResult, cx: &mut Cx<'_>) {
+    fn send_append_reply(&self, leader: NodeId, round: u64, result: AppendResult, cx: &mut Cx<'_>) {
         let term = self.term;
         cx.durably().send(leader, Message::AppendReply { term, round, result });
     }
@@ -164,7 +164,6 @@ impl Raft {
                 let could_lead = self.may_start_election();
                 let last_new = prev.index.saturating_add(entries.len() as u64);
                 self.append_missing(prev.index, entries, cx);
-                self.remember_if_committed(from, last_new, cx);
                 self.commit = self.commit.max(commit.min(last_new));
                 if could_lead && !self.may_start_election() {
                     // The server has just learned that its removal is committed.
@@ -312,9 +311,6 @@ impl Raft {
             };
             cx.execute(&entry.command);
             self.applied += 1;
-            if let Some(guard) = &mut self.rollback_guard {
-                guard.remember(self.applied, entry, cx);
-            }
         }
 
         if self.is_compaction_due(self.applied)
