@@ -2,6 +2,8 @@
 //! switch off.
 
 use kvs_book::paxos::{Rule, server, store};
+use kvs_lesson::playthrough::SceneAction;
+use kvs_lesson::puzzle::Turn;
 use kvs_lesson::work::SCENE_SEARCH_RUNS;
 use kvs_process::options::SafetyRule;
 use kvs_search::explore::{RandomRuns, first_violation};
@@ -12,6 +14,7 @@ use crate::claims::assert_says;
 use crate::effort::effort;
 use crate::known_seed;
 use crate::runs::{first_failure, runs_without};
+use crate::scenes::{open, text_of};
 
 #[test]
 fn paxos_is_linearizable() {
@@ -90,4 +93,21 @@ fn the_search_soon_finds_most_missing_rules() {
     }
 
     assert!(2 * found.len() > Rule::OPTIONS.len(), "too few rules are found: {found:?}");
+}
+
+#[test]
+fn a_proposer_that_is_told_what_is_chosen_has_not_counted_a_majority() {
+    let scene = text_of("paxos/promise");
+    let (setup, _) = scene.split_once("puzzle ").unwrap();
+    let moves = r#"puzzle "Let Tokyo learn of Alice's booking."
+        goal Tokyo seat = Alice
+        exchange Accept from Berlin to Lima
+        exchange Accept from Tokyo to Berlin"#;
+    let mut reader = open(&format!("{setup}{moves}"));
+
+    reader.perform(SceneAction::Turn(Turn::ShowMe)).unwrap();
+
+    let text = &reader.attempt().unwrap().story().steps.last().unwrap().text;
+    assert!(text.contains("Chosen") && !text.contains("heard from"), "{text}");
+    assert!(text.contains("moves on to slot 2") && !text.contains("in slot: 2"), "{text}");
 }

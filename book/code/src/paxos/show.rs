@@ -22,7 +22,7 @@ const KINDS: &[MessageKind] = &[
     MessageKind::new("Accept", Color::Data, "a proposer asks to accept a value"),
     MessageKind::new("Accepted", Color::Ack, "an acceptor has accepted the value"),
     MessageKind::new("Refused", Color::Rejection, "an acceptor refuses a ballot"),
-    MessageKind::new("Chosen", Color::Data, "chosen values, for a server that is behind"),
+    MessageKind::new("Chosen", Color::Transfer, "chosen values, for a server that is behind"),
 ];
 
 /// Shows the values that a server knows to be chosen as its log. Pictures number the slots from 1.
