@@ -24,7 +24,7 @@ use kvs_sim::world::Moment;
 use kvs_sim::{Fate, Input};
 
 pub use self::obstacle::{Absence, Obstacle, Shortfall};
-pub(crate) use self::obstacle::{successor_of, waits_of};
+pub(crate) use self::obstacle::{side_of, successor_of, waits_of};
 pub(crate) use self::recorder::{Recorder, WORK_MAX};
 pub(crate) use self::server::{Change, LogChange, LogVerb, ServerState};
 pub use self::shown::contents;

@@ -5,6 +5,7 @@
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 use core::cell::LazyCell;
+use core::ops::Range;
 
 use kvs_process::process::NodeId;
 use kvs_process::status::{Blocked, Need, ServerRole, Term, Wait};
@@ -73,16 +74,26 @@ pub(crate) enum Weight {
 
 impl Obstacle {
     /// Finds the obstacle of `attempt`, a request that a client has sent.
-    pub(super) fn find(attempt: &Transmission, log: &EventLog, servers: &[ServerState], world: &World) -> Option<Self> {
+    pub(super) fn find(
+        attempt: &Transmission,
+        log: &EventLog,
+        servers: &[ServerState],
+        config: &ClusterConfig,
+        world: &World,
+    ) -> Option<Self> {
         let request = attempt.attempted_request()?;
         let mut obstacles = Vec::new();
 
-        // No request ever reaches a view service. But while no server leads, every request depends on it.
-        let has_leader = servers.iter().any(|server| server.leads() && world.is_up(server.id));
+        // No request ever reaches a view service. But while no server of its group leads, a request depends on it.
+        let messages = messages_since(attempt, log);
+        let is_reached = |group: &Range<u32>| messages.iter().any(|sent| group.contains(&sent.to.0));
+        let groups: Vec<Range<u32>> = config.groups().filter(is_reached).collect();
+        let mut peers = servers
+            .iter()
+            .filter(|server| groups.iter().any(|group| group.contains(&server.id.0)));
+        let has_leader = peers.clone().any(|server| server.leads() && world.is_up(server.id));
         if !has_leader
-            && let Some(service) = servers
-                .iter()
-                .find(|server| server.role() == Some(ServerRole::ViewService))
+            && let Some(service) = peers.find(|server| server.role() == Some(ServerRole::ViewService))
             && let Some(wait) = service.waits.first()
         {
             return Some(Self::Wait(Box::new(Shortfall::new(service.id, wait, world))));
@@ -90,7 +101,7 @@ impl Obstacle {
 
         // A server that waits for an election only holds up the request if the request depends on that server.
         let mut involved = Vec::new();
-        for sent in messages_since(attempt, log) {
+        for sent in messages {
             if sent.handled_in().is_some() {
                 involved.push(sent.to);
             } else if (sent.carries_request() || sent.id == attempt.id || sent.message.replied_to().is_some())
@@ -263,6 +274,18 @@ impl Absence {
         }
         absent
     }
+}
+
+/// Returns the nodes on a client's side of all walls. If those let its messages through, its side is that of the
+/// server that it talks to, which is its `contact`.
+pub(crate) fn side_of(client: NodeId, contact: Option<NodeId>, world: &World) -> Vec<NodeId> {
+    let mut is_near = connected_to(client, world);
+    let mut servers = world.node_ids().filter(|node| world.node(*node).as_client().is_none());
+    if servers.all(|server| is_near[server.index()]) {
+        let Some(contact) = contact else { return Vec::new() };
+        is_near = connected_to(contact, world);
+    }
+    world.node_ids().filter(|node| is_near[node.index()]).collect()
 }
 
 /// Returns for each node whether a chain of servers connects it to `from`, over links that work in at least one

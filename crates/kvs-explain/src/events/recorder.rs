@@ -146,7 +146,7 @@ impl<'a> Recorder<'a> {
         if attempt.attempted_request()?.client.session >= ClientId::FIRST_OPEN_SESSION {
             return None;
         }
-        Obstacle::find(attempt, &self.log, &self.servers, self.world())
+        Obstacle::find(attempt, &self.log, &self.servers, &self.recording.config, self.world())
     }
 
     /// Whether a crash would lose a write of a node, other than those with which it boots.

@@ -7,7 +7,9 @@ mod blind_spot;
 mod choice;
 mod consequence;
 mod fault;
+mod owners;
 mod request;
+mod stakes;
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -25,6 +27,7 @@ use self::request::RequestWatch;
 pub use self::request::{
     Basis, Blocker, Circumstance, Cost, Delay, Principle, Reply, RequestEnd, RequestEnding, Spread,
 };
+use self::stakes::Stakes;
 use crate::events::Recorder;
 
 /// How the user's latest action has turned out. Its facts stand side by side, so that none hides another.
@@ -62,12 +65,15 @@ pub(crate) struct EndingWatch<'a> {
     recording: &'a Recording,
     /// The time of the last action.
     time: Time,
+    /// The index of the episode's first input.
+    first: usize,
     /// The index of the latest call among the inputs, if the episode has one.
     call: Option<usize>,
     /// If the episode ends with some faults of one instant, the index of the first.
     fault: Option<usize>,
     request_watch: Option<RequestWatch<'a>>,
     fault_watch: Option<FaultWatch>,
+    stakes: Stakes,
 }
 
 impl<'a> EndingWatch<'a> {
@@ -79,18 +85,26 @@ impl<'a> EndingWatch<'a> {
         Self {
             recording,
             time,
+            first,
             call: (first..=last).rfind(|index| matches!(inputs[*index].1, Input::Call { .. })),
             fault: (first..=last).rev().take_while(is_last_fault).last(),
             request_watch: None,
             fault_watch: None,
+            stakes: Stakes::default(),
         }
     }
 
     /// Begins to watch the call or the fault if it is the recorder's next step.
     pub(crate) fn before_step(&mut self, recorder: &mut Recorder<'_>) {
-        if recorder.replay.next_input(self.recording).is_none() {
+        let Some((_, input)) = recorder.replay.next_input(self.recording) else {
             return;
+        };
+        if let Input::Crash(server) | Input::Wipe(server) = input
+            && recorder.replay.inputs_done() >= self.first
+        {
+            self.stakes.note_crash(*server, recorder.world());
         }
+
         let index = Some(recorder.replay.inputs_done());
         if index == self.call {
             self.request_watch = RequestWatch::new(recorder, self.recording);
@@ -101,6 +115,9 @@ impl<'a> EndingWatch<'a> {
 
     /// Notes the step with this index, which the recorder has just added.
     pub(crate) fn after_step(&mut self, index: usize, recorder: &Recorder<'_>, makes_progress: bool) {
+        if recorder.log.steps[index].is_intervention() && recorder.replay.inputs_done() > self.first {
+            self.stakes.note_conflicts(&self.recording.config, recorder.world());
+        }
         if let Some(watch) = &mut self.request_watch {
             watch.note_step(index, recorder);
         }
@@ -116,11 +133,12 @@ impl<'a> EndingWatch<'a> {
         if let Some(watch) = self.request_watch
             && !watch.is_over_by_later_action(self.time)
         {
-            return watch.finish(recorder, settled).map_or(Ending::Open, Ending::Request);
+            let request = watch.finish(recorder, settled, self.stakes);
+            return request.map_or(Ending::Open, Ending::Request);
         }
         let fault = self
             .fault_watch
-            .map(|watch| watch.finish(recorder, self.recording, work));
+            .map(|watch| watch.finish(recorder, self.recording, work, self.stakes));
         fault.map(Box::new).map_or(Ending::Open, Ending::Fault)
     }
 }

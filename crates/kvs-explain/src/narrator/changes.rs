@@ -7,12 +7,11 @@ use kvs_process::process::{NodeId, part_not_in};
 use kvs_process::replication::LogCommand;
 use kvs_process::status::{Ballot, EntryState, FieldValue, LogEntry, ServerRole, StatusSnapshot, Term};
 use kvs_process::store::Names;
-use kvs_sim::words::{list, term_words};
+use kvs_sim::words::term_words;
 
+use super::lists::all_of;
 use crate::events::{Change, Content, Item, LogChange, LogVerb, ServerState, Shown};
 
-/// The most entries or values that a clause lists. Any others are only counted.
-const LISTED_MAX: usize = 4;
 /// A longer field than this, in bytes, is shown with only the part that has changed.
 const WHOLE_FIELD_MAX: usize = 48;
 /// A longer line than this, in bytes, isn't quoted at all.
@@ -44,6 +43,7 @@ pub(crate) fn clauses(changes: &[Change], server: NodeId, names: &Names) -> Vec<
             Change::TombstoneAdded(key) => clauses.push(format!("stores a tombstone for `{key}`")),
             Change::Compacted(index) => clauses.push(format!("now has a snapshot up to entry {index}")),
             Change::Field(item) if let Some(clause) = vote_clause(item, server, names) => clauses.push(clause),
+            Change::Field(item) if let Some(clause) = slot_clause(item) => clauses.push(clause),
             Change::Value(Item { old, new: Some(new) }) if old.as_ref() == Some(new) => {
                 clauses.push(format!("still has `{}`", new.line));
             }
@@ -61,10 +61,10 @@ pub(crate) fn clauses(changes: &[Change], server: NodeId, names: &Names) -> Vec<
         }
     }
     if !data.gained.is_empty() {
-        clauses.push(format!("now has {}", short_list(data.gained, "values")));
+        clauses.push(format!("now has {}", all_of(data.gained, "values")));
     }
     if !data.lost.is_empty() {
-        clauses.push(format!("no longer has {}", short_list(data.lost, "values")));
+        clauses.push(format!("no longer has {}", all_of(data.lost, "values")));
     }
     clauses
 }
@@ -119,6 +119,20 @@ fn vote_clause(item: &Item, server: NodeId, names: &Names) -> Option<String> {
     })
 }
 
+/// Words a change of the field that says which slot a server's votes are about.
+fn slot_clause(item: &Item) -> Option<String> {
+    let shown = item.new.as_ref().or(item.old.as_ref())?;
+    let ("in slot", Content::Field(FieldValue::Text(slot))) = (&*shown.name, &shown.content) else {
+        return None;
+    };
+    let verb = if item.new.is_some() {
+        "moves on to"
+    } else {
+        "has forgotten"
+    };
+    Some(format!("{verb} slot {slot}"))
+}
+
 /// The keys and fields that a step has changed, in the form in which they are quoted.
 #[derive(Default)]
 struct DataChanges {
@@ -148,14 +162,6 @@ impl DataChanges {
     }
 }
 
-fn short_list(mut items: Vec<String>, plural: &str) -> String {
-    if items.len() > LISTED_MAX {
-        let others = items.split_off(LISTED_MAX - 2);
-        items.push(format!("{} more {plural}", others.len()));
-    }
-    list(items)
-}
-
 /// Returns "the leader" or "a follower".
 pub(crate) fn with_article(role: ServerRole) -> String {
     match role {
@@ -182,7 +188,7 @@ fn log_clause(change: &LogChange, just_named: &[LogEntry], names: &Names) -> Str
     let entries = match &change.entries[..] {
         [_] if change.entries == just_named => "it".into(),
         _ if change.entries == just_named => "them".into(),
-        entries => short_list(
+        entries => all_of(
             entries
                 .iter()
                 .map(|entry| entry_words(entry, change.term, names))

@@ -9,6 +9,7 @@
 pub(crate) mod changes;
 pub(crate) mod inputs;
 mod lesson;
+mod lists;
 pub(crate) mod messages;
 mod naming;
 mod narration;
@@ -27,6 +28,7 @@ use kvs_process::store::invariant::LossReason;
 use kvs_process::store::{ClusterConfig, Names, Role};
 use kvs_sim::Recording;
 use kvs_sim::words::{capitalize, list};
+use kvs_sim::world::World;
 
 pub use self::inputs::describe_pattern;
 pub(crate) use self::messages::Quoting;
@@ -34,17 +36,20 @@ pub(crate) use self::naming::Naming;
 pub use self::narration::{InsightWeight, Narration, Topic};
 pub(crate) use self::paragraph::{Paragraph, join};
 pub use self::trace::describe;
-use crate::events::{Change, ClientReport, EventLog, Excerpt, MessageOutcome, Step, Transmission, Trigger};
+use crate::events::{Change, ClientReport, EventLog, Excerpt, MessageOutcome, Step, Transmission, Trigger, side_of};
 
 /// With more nodes than this, a sentence gives their number and not their names.
 const NAMED_MAX: usize = 3;
 
 /// Words the events of one log.
+#[derive(Clone)]
 pub(crate) struct Narrator<'a> {
     pub config: &'a ClusterConfig,
     pub log: &'a EventLog,
     pub naming: Naming,
     pub quoting: Quoting,
+    /// The nodes on the side of the client that the words are about. None of them is "beyond the wall".
+    pub near: Vec<NodeId>,
 }
 
 impl<'a> Narrator<'a> {
@@ -54,6 +59,15 @@ impl<'a> Narrator<'a> {
             log,
             naming: Naming::new(recording),
             quoting,
+            near: Vec::new(),
+        }
+    }
+
+    /// Returns a narrator that speaks from the place of a client, which talks to the server `contact`.
+    fn beside(&self, client: NodeId, contact: Option<NodeId>, world: &World) -> Self {
+        Self {
+            near: side_of(client, contact, world),
+            ..self.clone()
         }
     }
 

@@ -92,7 +92,22 @@ pub(crate) fn outcome(client: &str, op: Option<&KVSOperation>, outcome: &Outcome
             format!("{client}'s delete is confirmed")
         }
         Outcome::Ok(KVSResponse::PutOk | KVSResponse::PutAt(_)) if is_write => format!("{client}'s write is confirmed"),
+        Outcome::Ok(response)
+            if response.is_confirmation()
+                && let Some(noun) = op.and_then(committed_by) =>
+        {
+            format!("{client}'s {noun} is committed")
+        }
         Outcome::Ok(KVSResponse::GetAt(found)) => format!("{client} reads `{}`", found.value),
         outcome => format!("{client} {}", messages::outcome(outcome)),
+    }
+}
+
+/// Returns the word for what a request commits, if it ends a transaction.
+fn committed_by(op: &KVSOperation) -> Option<&'static str> {
+    match op {
+        KVSOperation::Transaction(TransactionOp::Transfer { .. }) => Some("transfer"),
+        KVSOperation::Transaction(TransactionOp::Commit) => Some("transaction"),
+        _ => None,
     }
 }

@@ -7,10 +7,8 @@ use kvs_process::store::{ClusterConfig, Names};
 use kvs_sim::words::{capitalize, list};
 
 use super::changes::Vote;
+use super::lists::none_of;
 use crate::events::{Change, Item, LogVerb, Recorder, ServerState, Shown, Step};
-
-/// The most values that a remark lists.
-const VALUES_MAX: usize = 3;
 
 /// Returns a remark on the restart that `recorder` has just recorded, if there is one to make.
 pub(crate) fn remark(restart: &Step, recorder: &Recorder<'_>, config: &ClusterConfig) -> Option<String> {
@@ -60,14 +58,15 @@ fn last_copies(restart: &Step, peers: &[&ServerState]) -> Option<String> {
         else {
             continue;
         };
-        let [value] = lost.values() else { continue };
-        // A peer that holds a newer value back may still show this one.
-        let is_copy =
-            |other: &Shown| other.name == lost.name && (other.values().contains(value) || other.is_held_back());
-        let may_have = |peer: &&ServerState| peer.values.as_ref().is_none_or(|keys| keys.iter().any(is_copy));
-        if !peers.iter().any(may_have) && values.len() < VALUES_MAX {
-            values.push(format!("`{} = {value}`", lost.name));
+        for value in lost.values() {
+            // A peer that holds a newer value back may still show this one.
+            let is_copy =
+                |other: &Shown| other.name == lost.name && (other.values().contains(value) || other.is_held_back());
+            let may_have = |peer: &&ServerState| peer.values.as_ref().is_none_or(|keys| keys.iter().any(is_copy));
+            if !peers.iter().any(may_have) {
+                values.push(format!("`{} = {value}`", lost.name));
+            }
         }
     }
-    (!values.is_empty()).then(|| format!("No running replica has {}.", list(values)))
+    (!values.is_empty()).then(|| format!("No running replica has {}.", none_of(values, "values")))
 }

@@ -21,7 +21,8 @@ pub(crate) fn obstacle(obstacle: &Obstacle, narrator: &Narrator<'_>) -> String {
             why,
             outdated_map,
         } => {
-            let absence = absence(&[*to], *why, narrator);
+            let absence = absence(&[*to], *why, *from, narrator);
+            let is_across = *why == Absence::BehindWall && !is_far(*to, narrator);
             let from = narrator.name(*from);
             let to = narrator.name(*to);
             if let Some((client, epoch)) = outdated_map {
@@ -29,6 +30,8 @@ pub(crate) fn obstacle(obstacle: &Obstacle, narrator: &Narrator<'_>) -> String {
                 format!("{client} still uses shard map {epoch}, so the request goes to {to}, but {absence}.")
             } else if *why == Absence::Held {
                 format!("The message from {from} to {to} is held back.")
+            } else if is_across {
+                format!("{from} can't reach {to}, because a wall separates them.")
             } else {
                 format!("{from} can't reach {to}, because {absence}.")
             }
@@ -67,15 +70,15 @@ pub(super) fn lack(shortfall: &Shortfall, narrator: &Narrator<'_>) -> String {
             format!(", and so far has {who}")
         };
     }
-    format!("{text}.{}", absences(absent, narrator))
+    format!("{text}.{}", absences(absent, *server, narrator))
 }
 
-/// If these servers are all out of everyone's reach for the same reason, says so: "Tokyo and Lima are down".
-pub(crate) fn common_absence(absent: &[(NodeId, Absence)], narrator: &Narrator<'_>) -> Option<String> {
+/// If these servers are all out of the reach of `from` for the same reason, says so: "Tokyo and Lima are down".
+pub(crate) fn common_absence(absent: &[(NodeId, Absence)], from: NodeId, narrator: &Narrator<'_>) -> Option<String> {
     let &(_, why) = absent.first()?;
     let nodes: Vec<NodeId> = absent.iter().map(|(node, _)| *node).collect();
     let is_common = absent.iter().all(|(_, other)| *other == why);
-    (is_common && !matches!(why, Absence::LinkCut | Absence::Held)).then(|| absence(&nodes, why, narrator))
+    (is_common && !matches!(why, Absence::LinkCut | Absence::Held)).then(|| absence(&nodes, why, from, narrator))
 }
 
 /// States a wait, without a period: "To commit slot 3, Proposer1 needs 2 of 3 acceptors".
@@ -130,30 +133,30 @@ fn share(count: usize, wait: &Wait) -> String {
     }
 }
 
-/// Returns a sentence for each way in which servers are absent. Each begins with a space.
-pub(crate) fn absences(absent: &[(NodeId, Absence)], narrator: &Narrator<'_>) -> String {
+/// Returns a sentence for each way in which servers are out of the reach of `from`. Each begins with a space.
+pub(crate) fn absences(absent: &[(NodeId, Absence)], from: NodeId, narrator: &Narrator<'_>) -> String {
     let mut text = String::new();
     let mut remaining = absent.to_vec();
     while let Some(&(_, why)) = remaining.first() {
         let alike = remaining.extract_if(.., |(_, other)| *other == why);
         let nodes: Vec<NodeId> = alike.map(|(node, _)| node).collect();
-        text += &format!(" {}.", capitalize(absence(&nodes, why, narrator)));
+        text += &format!(" {}.", capitalize(absence(&nodes, why, from, narrator)));
     }
     text
 }
 
 /// Like [`absences`], for a sentence that has just spoken of all servers.
-pub(super) fn absences_of_all(absent: &[(NodeId, Absence)], narrator: &Narrator<'_>) -> String {
+pub(super) fn absences_of_all(absent: &[(NodeId, Absence)], from: NodeId, narrator: &Narrator<'_>) -> String {
     let is_common = |why| absent.len() > NAMED_MAX && absent.iter().all(|(_, other)| *other == why);
     if is_common(Absence::BehindWall) {
         " They are all beyond the wall.".into()
     } else {
-        absences(absent, narrator)
+        absences(absent, from, narrator)
     }
 }
 
-/// Returns a clause such as "Tokyo and Lima are down".
-pub(super) fn absence(nodes: &[NodeId], why: Absence, narrator: &Narrator<'_>) -> String {
+/// Returns a clause such as "Tokyo and Lima are down", for nodes that `from` can't reach.
+pub(super) fn absence(nodes: &[NodeId], why: Absence, from: NodeId, narrator: &Narrator<'_>) -> String {
     // Other servers may be absent, too, which "6 servers are down" would seem to deny.
     let is_mixed = nodes
         .iter()
@@ -170,9 +173,17 @@ pub(super) fn absence(nodes: &[NodeId], why: Absence, narrator: &Narrator<'_>) -
     };
     match why {
         Absence::Down => format!("{who} {is} down"),
-        Absence::BehindWall => format!("{who} {is} beyond the wall"),
+        Absence::BehindWall if nodes.iter().all(|node| is_far(*node, narrator)) => {
+            format!("{who} {is} beyond the wall")
+        }
+        Absence::BehindWall => format!("a wall separates {who} from {}", narrator.name(from)),
         Absence::LinkCut => format!("the {links} with {who} {is} cut"),
         Absence::Paused => format!("{who} {is} paused"),
         Absence::Held => format!("a message to or from {who} is held back"),
     }
+}
+
+/// Whether a node that a wall hides from another is also beyond it for the client that the words are about.
+fn is_far(node: NodeId, narrator: &Narrator<'_>) -> bool {
+    narrator.config.is_server(node) && !narrator.near.contains(&node)
 }

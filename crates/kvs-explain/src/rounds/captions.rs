@@ -52,6 +52,13 @@ impl<'a> RoundNarrator<'a> {
             lookahead: self.lookahead,
             draft,
         };
+        let mut losses = draft
+            .members
+            .iter()
+            .filter_map(|member| self.lookahead.losses.get(&member.message));
+        let near = losses.find(|loss| !loss.near.is_empty()).map(|loss| loss.near.clone());
+        self.narrator.near = near.unwrap_or_default();
+
         let mut wording = match &draft.subject {
             Subject::Inputs(steps) => {
                 self.told_absences.clear();
@@ -351,7 +358,26 @@ impl<'a> RoundNarrator<'a> {
         if !self.lookahead.follows_rules {
             caption.reason.clear();
         }
+        if let Some(fate) = self.fate_of_all(draft) {
+            caption.headline = format!("{}, but {fate}.", caption.headline.trim_end_matches('.'));
+        }
         caption
+    }
+
+    /// Returns a clause for a round in which no message gets to another node. A store words its messages as if they
+    /// arrived, and a headline may be shown without its reason.
+    fn fate_of_all(&self, draft: &Draft) -> Option<&'static str> {
+        let members = draft
+            .members
+            .iter()
+            .map(|member| &self.lookahead.log.messages[member.message]);
+        let outgoing: Vec<&Transmission> = members.filter(|sent| sent.from != sent.to).collect();
+        match outgoing[..] {
+            _ if outgoing.iter().any(|sent| sent.loss().is_none()) => None,
+            [] => None,
+            [_] => Some("the message is lost"),
+            _ => Some("the messages are lost"),
+        }
     }
 
     fn is_unanimous(&self, draft: &Draft, lead: usize) -> bool {

@@ -18,7 +18,7 @@ use super::tally::Tallies;
 use crate::anomaly::follows_rules;
 use crate::events::{
     Absence, Change, ClientReport, EventLog, MessageOutcome, Recorder, Shortfall, Step, Transmission, Trigger, When,
-    successor_of,
+    side_of, successor_of,
 };
 use crate::lesson::{Ending, EndingWatch};
 use crate::narrator::restart;
@@ -63,6 +63,8 @@ pub(super) struct Loss {
     pub absence: Option<Absence>,
     /// The wait that the message, or the answer to it, could have helped with.
     pub shortfall: Option<Shortfall>,
+    /// If a wall has stopped the message: the nodes on the side of the client that has asked last.
+    pub near: Vec<NodeId>,
 }
 
 /// Everything that happens in an episode.
@@ -297,7 +299,9 @@ impl<'a> Lookahead<'a> {
         let has_ended = |index: &mut usize| messages[*index].outcome != MessageOutcome::Outstanding;
         for index in outstanding.extract_if(.., has_ended) {
             if messages[index].loss().is_some() {
-                self.losses.insert(index, Loss::new(index, recorder));
+                let request = self.owner(index).or(self.requests.last());
+                let asker = request.map(|request| request.id.client.node);
+                self.losses.insert(index, Loss::new(index, asker, recorder));
             }
         }
     }
@@ -317,7 +321,7 @@ impl<'a> Lookahead<'a> {
 }
 
 impl Loss {
-    fn new(message: usize, recorder: &Recorder<'_>) -> Self {
+    fn new(message: usize, asker: Option<NodeId>, recorder: &Recorder<'_>) -> Self {
         let log = &recorder.log;
         let lost = &log.messages[message];
         let world = recorder.world();
@@ -338,11 +342,16 @@ impl Loss {
         }
 
         let absence = Absence::among(&[lost.to], lost.from, world).pop().map(|(_, why)| why);
+        let near = asker.filter(|_| absence == Some(Absence::BehindWall)).map(|asker| {
+            let contact = log.messages[..message].iter().rfind(|sent| sent.from == asker);
+            side_of(asker, contact.map(|sent| sent.to), world)
+        });
         Self {
             when: When::after(&recorder.replay),
             // Neither a pause nor a held message makes the network lose anything.
             absence: absence.filter(|why| !matches!(why, Absence::Paused | Absence::Held)),
             shortfall,
+            near: near.unwrap_or_default(),
         }
     }
 }

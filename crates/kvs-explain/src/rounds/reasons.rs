@@ -13,14 +13,19 @@ use crate::narrator::{Narrator, changes, join, waits};
 
 /// Words the facts of a round. There is more than one only if messages are lost, or a leader steps down.
 pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
-    let mut absent: Vec<(NodeId, Absence)> = Vec::new();
+    // Each node that is out of reach, with the node that can't reach it.
+    let mut absent: Vec<(NodeId, (NodeId, Absence))> = Vec::new();
     let mut unlucky: Vec<NodeId> = Vec::new();
     let mut rest = String::new();
     for (_, fact) in facts {
         match fact {
             Fact::Lost { to, why: None, .. } => unlucky.push(*to),
-            Fact::Lost { to, why: Some(why), .. } if absent.contains(&(*to, *why)) => {}
-            Fact::Lost { to, why: Some(why), .. } => absent.push((*to, *why)),
+            Fact::Lost { to, why: Some(why), .. } if absent.iter().any(|(_, known)| *known == (*to, *why)) => {}
+            Fact::Lost {
+                from,
+                to,
+                why: Some(why),
+            } => absent.push((*from, (*to, *why))),
             Fact::Lacks(Shortfall {
                 server, wait, absent, ..
             }) if !unlucky.is_empty() => {
@@ -40,11 +45,11 @@ pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
             }
             Fact::Lacks(lack) if lack.is_hopeless() => {
                 // The loss of an answer is told from the side of the server that waits for it.
-                absent.retain(|(node, _)| *node != lack.server);
+                absent.retain(|(_, (node, _))| *node != lack.server);
                 // "So" follows from all servers that are out of reach, also from those whose answers are lost later.
                 for (node, why) in &lack.absent {
-                    if absent.iter().all(|(other, _)| other != node) {
-                        absent.push((*node, *why));
+                    if absent.iter().all(|(_, (other, _))| other != node) {
+                        absent.push((lack.server, (*node, *why)));
                     }
                 }
                 rest = join([rest, sentence(fact, narrator)]);
@@ -53,7 +58,11 @@ pub(super) fn reason(facts: &Facts, narrator: &Narrator<'_>) -> String {
         }
     }
 
-    let mut text = waits::absences(&absent, narrator);
+    let mut text = String::new();
+    for of_sender in absent.chunk_by(|(one, _), (other, _)| one == other) {
+        let receivers: Vec<(NodeId, Absence)> = of_sender.iter().map(|(_, receiver)| *receiver).collect();
+        text += &waits::absences(&receivers, of_sender[0].0, narrator);
+    }
     match unlucky[..] {
         [] => {}
         [only] => text += &format!(" A message to {} is lost.", narrator.name(only)),

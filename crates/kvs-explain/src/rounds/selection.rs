@@ -5,6 +5,7 @@
 
 use alloc::borrow::Cow;
 use alloc::vec::Vec;
+use core::mem;
 
 use kvs_process::data::SortedMap;
 use kvs_process::message::{Color, Timer, Tone};
@@ -67,8 +68,9 @@ pub(super) fn select(lookahead: &Lookahead<'_>) -> Vec<Draft> {
     }
 
     // The sort is stable, so an action comes before the messages that it makes the network lose.
-    let mut drafts = selector.drafts;
+    let mut drafts = mem::take(&mut selector.drafts);
     drafts.sort_by_key(|draft| draft.first_event);
+    selector.stop_at_dead_end(&mut drafts);
     drafts.truncate(ROUNDS_MAX);
     drafts
 }
@@ -208,6 +210,43 @@ impl Selector<'_> {
             }
             _ => self.add(Subject::Messages, first_end, members),
         }
+    }
+
+    /// Drops the retries of a request that is decided, but whose decision gets to no server. They would blame each
+    /// server that they meet, and bury the round that has the cause.
+    fn stop_at_dead_end(&self, drafts: &mut Vec<Draft>) {
+        let Some(dead_end) = drafts.iter().position(|draft| self.is_dead_end(draft)) else {
+            return;
+        };
+        let mut later = drafts.split_off(dead_end + 1);
+        later.retain(|draft| {
+            let is_answered = |member: &Member| self.serves_answered_request(member.message);
+            draft.members.is_empty() || draft.members.iter().any(is_answered)
+        });
+        drafts.extend(later);
+    }
+
+    /// Whether a round after the user's last action loses all news of a decision on a request that gets no reply.
+    fn is_dead_end(&self, draft: &Draft) -> bool {
+        let Lookahead { log, recording, .. } = self.lookahead;
+        let is_lost_decision = |member: &Member| {
+            let sent = &log.messages[member.message];
+            let decided = sent
+                .ancestry
+                .cause
+                .and_then(|step| log.steps[step].completed_wait.as_ref());
+            let is_open =
+                self.lookahead.owner(member.message).is_some() && !self.serves_answered_request(member.message);
+            let is_announcement = sent.message.label().look().color == Color::Transfer;
+            is_announcement && decided.is_some() && is_open && self.is_lost(member.message)
+        };
+        let is_last_action = self.lookahead.actions_until(draft.first_event.time) == recording.inputs().len();
+        is_last_action && !draft.members.is_empty() && draft.members.iter().all(is_lost_decision)
+    }
+
+    fn serves_answered_request(&self, message: usize) -> bool {
+        let owner = self.lookahead.owner(message);
+        owner.is_some_and(|owner| self.requests.iter().any(|request| request.id == owner.id))
     }
 
     /// Returns the messages of a group that its round would show, in the order in which they end.

@@ -22,6 +22,8 @@ const TIMEOUTS_NODES_MAX: usize = 30;
 pub struct Position {
     /// The answer to the move: what has happened, and why.
     pub(super) narration: Narration,
+    /// Whether the narration says that a confirmed write is lost.
+    pub(super) tells_of_loss: bool,
     /// The timers that the reader can make expire, at most one for each node.
     pub timeouts: Vec<Timeout>,
     pub(super) episode: Episode,
@@ -217,6 +219,7 @@ impl Player {
         let hidden = self.consequences(|run| Vec::from_iter(Consequence::of_moment(run, self.sim())));
         self.position = Some(Position {
             narration: answer.narrate(&lesson, hidden.first(), self.recording(), self.world()),
+            tells_of_loss: lesson.consequences.iter().chain(&hidden).any(Consequence::is_loss),
             timeouts: self.find_timeouts(),
             episode: answer.episode,
             progress: self.progress(),

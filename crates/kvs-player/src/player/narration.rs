@@ -32,6 +32,16 @@ impl Player {
         Some(self.lesson_of(ending, choice))
     }
 
+    /// Whether the words for the current moment say that a confirmed write is lost.
+    pub fn tells_of_loss(&self) -> bool {
+        match self.position() {
+            Some(position) => position.tells_of_loss,
+            None => self
+                .lesson()
+                .is_some_and(|lesson| lesson.consequences.iter().any(Consequence::is_loss)),
+        }
+    }
+
     /// Adds to an ending what it means at the current moment.
     pub(super) fn lesson_of<'a>(&self, ending: &'a Ending, choice: Option<&'a Choice>) -> Lesson<'a> {
         let consequences = match ending {
@@ -73,6 +83,11 @@ impl Player {
                     LostWrites { .. } | StaleRead { .. } | NonMonotonicRead { .. }
                 )
             });
+        }
+        for consequence in &mut found {
+            if let Consequence::LostWrites { is_partial, .. } = consequence {
+                *is_partial = true;
+            }
         }
         found
     }

@@ -84,3 +84,24 @@ fn a_round_names_only_the_servers_that_get_its_entry() {
     let headline = &rounds.last().unwrap().caption.headline;
     assert_eq!(headline, "Tokyo sends a read to Lima as entry 3.");
 }
+
+#[test]
+fn the_rounds_of_a_request_that_no_replica_executes_end_with_that_cause() {
+    let player = open(
+        "zoo linearizable
+         at 3s
+         crash Berlin
+         crash Tokyo
+         crash Lima
+         at 9s
+         Alice: put cart=tea",
+    );
+
+    let last = &player.episode().unwrap().rounds.last().unwrap().caption;
+
+    assert!(
+        last.headline.ends_with("holds tea, but the messages are lost."),
+        "{last:?}"
+    );
+    assert_eq!(last.reason, "Berlin, Tokyo and Lima are down.");
+}

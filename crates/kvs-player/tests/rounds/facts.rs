@@ -262,10 +262,13 @@ impl Evidence {
             // Many nodes are only counted.
             let named: Vec<&str> = reason
                 .split('.')
+                .map(|sentence| sentence.split_once(" from ").map_or(sentence, |(start, _)| start))
                 .filter(mentions)
                 .filter(|part| !part.contains("can't get"))
                 .collect();
-            let is_right = named.is_empty() || named.iter().any(|sentence| sentence.ends_with(expected));
+            let is_wall = |sentence: &str| expected.ends_with("wall") && sentence.contains("A wall separates");
+            let is_expected = |sentence: &&str| sentence.ends_with(expected) || is_wall(sentence);
+            let is_right = named.is_empty() || named.iter().any(is_expected);
             assert!(is_right, "{case}: {name} should be{expected} in: {reason}");
         }
 

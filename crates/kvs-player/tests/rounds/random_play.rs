@@ -32,8 +32,16 @@ pub(super) fn stores() -> Vec<&'static str> {
 }
 
 /// Calls `check` after each action or move, with a player that has played its rounds to their end.
-pub(super) fn play(store: &str, seed: u64, mut check: impl FnMut(&Player)) {
-    let mut reader = Reader::new(store, seed);
+pub(super) fn play(store: &str, seed: u64, check: impl FnMut(&Player)) {
+    play_as(Reader::new(store, seed, ""), check);
+}
+
+/// Like [`play`], in a store that has more keys than a sentence names.
+pub(super) fn play_with_many_keys(store: &str, seed: u64, check: impl FnMut(&Player)) {
+    play_as(Reader::new(store, seed, "fill 15"), check);
+}
+
+fn play_as(mut reader: Reader, mut check: impl FnMut(&Player)) {
     for _ in 0..ACTIONS {
         if reader.random.choose(10) == 0 {
             apply(&mut reader.player, Command::BeTheNetwork);
@@ -57,7 +65,7 @@ pub(super) fn play(store: &str, seed: u64, mut check: impl FnMut(&Player)) {
 
 /// Calls `check` after each move of a reader who is the network throughout.
 pub(super) fn play_by_hand(store: &str, seed: u64, mut check: impl FnMut(&Player)) {
-    let mut reader = Reader::new(store, seed);
+    let mut reader = Reader::new(store, seed, "");
     apply(&mut reader.player, Command::BeTheNetwork);
     for _ in 0..MOVES_THROUGHOUT {
         let mut command = reader.careful_move().unwrap_or_else(|| reader.random_move());
@@ -96,8 +104,9 @@ struct Reader {
 }
 
 impl Reader {
-    fn new(store: &str, seed: u64) -> Self {
-        let mut player = open(&format!("zoo {store}\nseed {seed}\nat 2s\nput cart=eggs"));
+    /// Begins with a put, and with the statements in `setup`.
+    fn new(store: &str, seed: u64, setup: &str) -> Self {
+        let mut player = open(&format!("zoo {store}\nseed {seed}\nat 2s\nput cart=eggs\n{setup}"));
         apply(&mut player, Command::Seek(Time::ZERO + Span::from_secs(5)));
         Self {
             player,

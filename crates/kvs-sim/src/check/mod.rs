@@ -41,7 +41,7 @@ pub use live::LiveCheck;
 pub use play::{play, play_lines, play_within};
 pub use proof::Proof;
 pub use reads::RECOVERY_TIME;
-pub use replicas::lost_puts;
+pub use replicas::all_lost_writes;
 pub use replicas::{
     catching_up_time, convergence, count_distinct_states, has_copy, have_caught_up, is_write_lost, replica_groups,
     settling_time,

@@ -2,7 +2,7 @@
 
 use alloc::vec::Vec;
 
-use kvs_process::model::{KVSOperation, MergeBasis, Value, ValuePart};
+use kvs_process::model::{KVSOperation, MergeBasis, Outcome, Value, ValuePart, Write};
 use kvs_process::process::NodeId;
 use kvs_process::store::{CausalityTracking, ConflictResolution};
 use kvs_process::time::Time;
@@ -35,7 +35,56 @@ pub enum Conflict {
     SurvivedDelete(ConfirmedWrite),
 }
 
+impl Conflict {
+    /// Returns the confirmed write that the merge has discarded, if there is one.
+    pub fn loser(&self) -> Option<&ConfirmedWrite> {
+        match self {
+            Self::Overwritten(write) | Self::Deleted { put: write, .. } => Some(write),
+            _ => None,
+        }
+    }
+}
+
 impl<'a> Copies<'a> {
+    /// Says how a write has lost against another one, if it is confirmed, no replica has it anymore, and no client has
+    /// knowingly replaced it.
+    pub(super) fn defeat(&self, write: &Write) -> Option<Conflict> {
+        let groups = self.groups();
+        if groups.is_empty() || !self.holders(write).is_empty() || !self.servers_holding_back().is_empty() {
+            return None;
+        }
+        let is_it = |other: &&Operation| Write::from_op(other.op(), &self.key).as_ref() == Some(write);
+        let operation = self.writes().filter(is_it).rfind(|other| other.is_answered())?;
+
+        // A write from before the replicas were kept apart has reached them all, and was then simply overwritten.
+        let mut later = self.writes().filter(|other| other.called > operation.called).peekable();
+        let is_contested = later.peek().is_none() || self.separated_at().is_some_and(|at| operation.called >= at);
+        if !is_contested || later.any(|other| other.is_answered() && self.has_seen(other, operation, write)) {
+            return None;
+        }
+
+        let loser = ConfirmedWrite::new(operation, &self.key)?;
+        Some(if groups.iter().all(|group| group.values.is_empty()) {
+            let by = self.only_deleter();
+            Conflict::Deleted { put: loser, by }
+        } else {
+            Conflict::Overwritten(loser)
+        })
+    }
+
+    /// Whether the client of a `later` operation has made or read the `write` of an `earlier` one by then.
+    fn has_seen(&self, later: &Operation, earlier: &Operation, write: &Write) -> bool {
+        let has_found_it = |read: &Operation| match read.ended.as_ref().map(|ended| &ended.outcome) {
+            Some(Outcome::Ok(response)) => response.values().is_some_and(|values| write.is_reflected_in(values)),
+            _ => false,
+        };
+        let between = |read: &&Operation| (earlier.called..later.called).contains(&read.called);
+        let mut reads = self.run.operations().iter().filter(between);
+        later.client() == earlier.client()
+            || reads
+                .any(|read| read.client() == later.client() && read.op().key() == Some(&self.key) && has_found_it(read))
+    }
+
     /// Finds the conflicts behind the values that all running replicas have.
     pub(super) fn conflicts(&self, all: &ReplicaGroup) -> Vec<Conflict> {
         if self.run.config.workload().object().is_some() {
@@ -142,14 +191,17 @@ impl<'a> Copies<'a> {
         writes
     }
 
-    /// Returns when the user became the network, or else the time of the last cut.
+    /// Returns when the user became the network, or else when she began to cut links after the network was last whole.
     fn separated_at(&self) -> Option<Time> {
-        let mut inputs = self.run.inputs.iter().rev();
+        let inputs = self.run.inputs.iter().rev();
         let since_clock_ran = inputs.clone().take_while(|(_, input)| *input != Input::ByHand(false));
         let by_hand = since_clock_ran
             .filter(|(_, input)| *input == Input::ByHand(true))
             .last();
-        let (start, _) = by_hand.or_else(|| inputs.find(|(_, input)| matches!(input, Input::Cut(_))))?;
+        let is_cut = |input: &Input| matches!(input, Input::Cut(_));
+        let until_last_cut = inputs.skip_while(|(_, input)| !is_cut(input));
+        let since_heal = until_last_cut.take_while(|(_, input)| *input != Input::HealAll);
+        let (start, _) = by_hand.or_else(|| since_heal.filter(|(_, input)| is_cut(input)).last())?;
         Some(start.time)
     }
 }

@@ -1,19 +1,21 @@
 //! Compares the values that the servers of one key have with each other, and with the history of that key.
 
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use kvs_process::message::Color;
 use kvs_process::model::{KVSOperation, Key, ObjectType, Outcome, Write};
 use kvs_process::process::NodeId;
-use kvs_process::store::ConflictResolution;
 use kvs_process::time::Time;
 use kvs_sim::check::CheckedRun;
-use kvs_sim::{Input, Operation, Sim};
+use kvs_sim::{Input, Operation};
 
 use super::{ConfirmedWrite, Consequence, ReplicaGroup, Staleness};
 use crate::anomaly::{MissedWrite, WriteEvidence};
 use crate::events::Absence;
+use crate::lesson::owners::Owners;
 use crate::lesson::request::{Reply, RequestEnding};
+use crate::lesson::stakes::has_one_winner;
 
 /// The servers that store one key, with their current values.
 pub(super) struct Copies<'a> {
@@ -24,18 +26,34 @@ pub(super) struct Copies<'a> {
 
 impl<'a> Copies<'a> {
     /// Returns `None` if `op` is about several keys, or if the store has transactions, whose reads may be old.
-    pub(super) fn new(op: &KVSOperation, run: &'a CheckedRun<'a>, sim: &Sim) -> Option<Self> {
+    pub(super) fn new(op: &KVSOperation, run: &'a CheckedRun<'a>, owners: &Owners<'_>) -> Option<Self> {
         if run.config.has_transactions() {
             return None;
         }
         let object = run.config.workload().object();
         let key = op.key().cloned().or_else(|| object.map(ObjectType::key))?;
-        let servers = sim.servers_of_key(&key, run.config);
-        Some(Self { run, key, servers })
+        Some(Self::of_key(key, run, owners))
+    }
+
+    pub(super) fn of_key(key: Key, run: &'a CheckedRun<'a>, owners: &Owners<'_>) -> Self {
+        let servers = owners.of(&key);
+        Self { run, key, servers }
+    }
+
+    /// Returns the keys on which the running replicas of a store with merging values disagree.
+    pub(super) fn disputed_keys(run: &'a CheckedRun<'a>, owners: &Owners<'_>) -> Vec<Key> {
+        if run.config.values.merging().is_none() {
+            return Vec::new();
+        }
+        let running = run.config.server_ids().filter(|server| run.world.is_up(*server));
+        let servers = running.filter_map(|server| run.world.node(server).as_server());
+        let keys: BTreeSet<Key> = servers.flat_map(|server| server.storage().keys()).collect();
+        let is_disputed = |key: &Key| Self::of_key(key.clone(), run, owners).groups().len() > 1;
+        keys.into_iter().filter(is_disputed).collect()
     }
 
     /// Groups the running replicas by their values, the largest group first.
-    fn groups(&self) -> Vec<ReplicaGroup> {
+    pub(super) fn groups(&self) -> Vec<ReplicaGroup> {
         let world = self.run.world;
         let mut groups: Vec<ReplicaGroup> = Vec::new();
         for &replica in self.servers.iter().filter(|server| world.is_up(**server)) {
@@ -80,6 +98,7 @@ impl<'a> Copies<'a> {
                     restarted,
                     holding_back: self.servers_holding_back(),
                     is_rumor_dead: self.is_rumor_dead(),
+                    other_keys: Vec::new(),
                 })
             }
         }
@@ -224,13 +243,13 @@ impl<'a> Copies<'a> {
     }
 
     /// Returns the running replicas that have a write.
-    fn holders(&self, write: &Write) -> Vec<NodeId> {
+    pub(super) fn holders(&self, write: &Write) -> Vec<NodeId> {
         let mut groups = self.groups();
         groups.retain(|group| write.is_reflected_in(&group.values));
         groups.into_iter().flat_map(|group| group.replicas).collect()
     }
 
-    fn servers_holding_back(&self) -> Vec<NodeId> {
+    pub(super) fn servers_holding_back(&self) -> Vec<NodeId> {
         let running = self.servers.iter().copied().filter(|id| self.run.world.is_up(*id));
         running.filter(|server| self.holds_back(*server)).collect()
     }
@@ -254,11 +273,7 @@ impl<'a> Copies<'a> {
     /// Whether the store keeps only one of two concurrent writes, and nothing else can have erased or hidden a write
     /// that began at the time `called`.
     pub(super) fn only_a_conflict_can_erase(&self, called: Time) -> bool {
-        let has_one_winner = matches!(
-            self.run.config.conflict_resolution(),
-            Some(ConflictResolution::Timestamp | ConflictResolution::LogicalOrder)
-        );
-        has_one_winner && self.is_undisturbed_since(called)
+        has_one_winner(self.run.config) && self.is_undisturbed_since(called)
     }
 
     /// Whether no replica hides a write, and none has crashed since the time `called`.

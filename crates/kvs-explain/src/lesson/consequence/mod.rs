@@ -7,17 +7,20 @@
 mod conflict;
 mod copies;
 
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use kvs_process::model::{Key, Outcome, Value, Write};
 use kvs_process::process::NodeId;
-use kvs_sim::check::{CheckedRun, lost_puts};
+use kvs_sim::check::{CheckedRun, all_lost_writes};
 use kvs_sim::{Input, Operation, Sim};
 
 pub use self::conflict::Conflict;
 use self::copies::Copies;
 use super::fault::FaultEnding;
+use super::owners::Owners;
 use super::request::RequestEnding;
+use super::stakes::Stakes;
 use crate::events::Absence;
 
 /// A fact about a run that its clients can't see in a single reply.
@@ -45,7 +48,12 @@ pub enum Consequence {
         lost: Vec<ConfirmedWrite>,
         /// The servers for their keys that have crashed since.
         crashed: Vec<NodeId>,
+        /// Whether the beginning of the run is no longer known, so that more writes may be lost.
+        is_partial: bool,
     },
+    /// Since a fault or a repair, merges have discarded confirmed writes. Each conflict has a
+    /// [loser](Conflict::loser), and there is at least one.
+    Discarded(Vec<Conflict>),
     /// A confirmed write has lost against another one, so no replica has it.
     LostConflict(ConfirmedWrite),
     /// A write has replaced the siblings that its client had read.
@@ -76,6 +84,8 @@ pub enum Consequence {
         holding_back: Vec<NodeId>,
         /// Whether the replicas spread writes as rumors, but none has a rumor anymore, and no message is about the key.
         is_rumor_dead: bool,
+        /// After a fault, the other keys on which running replicas disagree.
+        other_keys: Vec<Key>,
     },
     /// All running replicas of a key have the same values.
     Agreement {
@@ -124,15 +134,24 @@ pub struct ReplicaGroup {
 }
 
 impl Consequence {
-    /// Finds the consequences of a request that has got its reply by now, the gravest first. `sim` is the simulation of
-    /// `run`.
+    /// Whether a confirmed write is gone.
+    pub fn is_loss(&self) -> bool {
+        matches!(
+            self,
+            Self::LostWrites { .. } | Self::Discarded(_) | Self::LostConflict(_)
+        )
+    }
+
+    /// Finds the consequences of a request that has ended by now, and of the faults during it, the gravest first. `sim`
+    /// is the simulation of `run`.
     pub fn of_request(request: &RequestEnding, run: &CheckedRun<'_>, sim: &Sim) -> Vec<Self> {
+        let owners = Owners::new(run.config, sim);
         let response = match request.reply().map(|reply| &reply.outcome) {
-            Some(Outcome::Ok(response)) if response.refusal().is_none() => response,
-            _ => return Vec::new(),
+            Some(Outcome::Ok(response)) if response.refusal().is_none() => Some(response),
+            _ => None,
         };
-        let Some(copies) = Copies::new(&request.op, run, sim) else {
-            return Vec::new();
+        let Some((response, copies)) = response.zip(Copies::new(&request.op, run, &owners)) else {
+            return Self::losses(run, &owners, &request.stakes, |_| false);
         };
 
         let (disagreement, agreement) = match copies.compare() {
@@ -142,15 +161,17 @@ impl Consequence {
                 agreement.and_then(|state| state.for_request(response.values(), &copies)),
             ),
         };
-        let found = [
-            Self::lost_writes(run, sim, &[], |key| *key == copies.key),
+        let mut of_reply = vec![
             copies.judge_write(request),
             copies.judge_read(request),
             disagreement,
             copies.find_resolution(request),
             agreement,
         ];
-        found.into_iter().flatten().collect()
+        let mut found = Self::losses(run, &owners, &request.stakes, |key| *key == copies.key);
+        of_reply.retain(|other| !matches!(other, Some(Self::LostConflict(write)) if is_discarded(write, &found)));
+        found.extend(of_reply.into_iter().flatten());
+        found
     }
 
     /// Keeps only those conflicts of an agreement that explain the reply to a request, and returns `None` if there are
@@ -170,64 +191,111 @@ impl Consequence {
 
     /// Finds the consequences of the fault or the repair that is the latest input of `run`, the gravest first.
     pub fn of_fault(ending: &FaultEnding, run: &CheckedRun<'_>, sim: &Sim) -> Vec<Self> {
-        let Some((_, fault)) = run.inputs.iter().rfind(|(_, input)| FaultEnding::follows(input)) else {
+        let Some((at, fault)) = run.inputs.iter().rfind(|(_, input)| FaultEnding::follows(input)) else {
             return Vec::new();
         };
-        let mut found = Vec::new();
-        if let Input::Crash(server) | Input::Wipe(server) | Input::Restart(server) = fault {
-            let is_on_server = |key: &Key| sim.servers_of_key(key, run.config).contains(server);
-            found.extend(Self::lost_writes(run, sim, &ending.endangered, is_on_server));
+        let owners = Owners::new(run.config, sim);
+        let mut struck = Vec::new();
+        for (_, input) in run.inputs.iter().filter(|(other, _)| other.time == at.time) {
+            if let Input::Crash(server) | Input::Wipe(server) | Input::Restart(server) = input {
+                struck.push(*server);
+            }
         }
+        let is_struck = |key: &Key| owners.of(key).iter().any(|server| struck.contains(server));
+        let mut found = Self::losses(run, &owners, &ending.stakes, is_struck);
 
         // A request without a reply matters more than the values on the replicas.
         if ending.blocks_requests() {
             return found;
         }
         let last = run.operations().last();
-        let Some(copies) = last.and_then(|last| Copies::new(last.op(), run, sim)) else {
+        let Some(copies) = last.and_then(|last| Copies::new(last.op(), run, &owners)) else {
             return found;
         };
         let is_repair = matches!(fault, Input::Heal(_) | Input::HealAll | Input::Restart(_));
         let is_repaired = is_repair && run.world.cuts().next().is_none();
-        match copies.compare() {
-            Some(state) if is_repaired || matches!(state, Self::Disagreement { .. }) => found.push(state),
+        match Self::disagreement(&copies.key, run, &owners).or_else(|| copies.compare()) {
+            Some(mut state) if is_repaired || matches!(state, Self::Disagreement { .. }) => {
+                if let Self::Agreement { conflicts, .. } = &mut state {
+                    conflicts.retain(|conflict| conflict.loser().is_none_or(|write| !is_discarded(write, &found)));
+                }
+                found.push(state);
+            }
             None if is_repair => found.extend(copies.find_late_write()),
             _ => {}
         }
         found
     }
 
+    /// Compares the replicas of a key on which they disagree, if there is one. The `preferred` key comes first.
+    fn disagreement(preferred: &Key, run: &CheckedRun<'_>, owners: &Owners<'_>) -> Option<Self> {
+        let mut keys = Copies::disputed_keys(run, owners);
+        keys.sort_by_key(|key| key != preferred);
+        let (key, others) = keys.split_first()?;
+        let mut state = Copies::of_key(key.clone(), run, owners).compare()?;
+        if let Self::Disagreement { other_keys, .. } = &mut state {
+            *other_keys = others.to_vec();
+        }
+        Some(state)
+    }
+
     /// Finds lost writes, or else compares the replicas of the key that was written last, unless they simply agree.
     pub fn of_moment(run: &CheckedRun<'_>, sim: &Sim) -> Option<Self> {
-        Self::lost_writes(run, sim, &[], |_| true).or_else(|| {
+        let owners = Owners::new(run.config, sim);
+        Self::lost_writes(run, &owners, &Stakes::default(), |_| true).or_else(|| {
             let write = run.operations().iter().rfind(|operation| operation.op().is_write())?;
-            let state = Copies::new(write.op(), run, sim)?.compare()?;
+            let state = Copies::new(write.op(), run, &owners)?.compare()?;
             let is_plain = matches!(&state, Self::Agreement { conflicts, .. } if conflicts.is_empty());
             (!is_plain).then_some(state)
         })
     }
 
+    /// Finds the writes that were at stake and are gone, and all lost writes of each key that `is_relevant`.
+    fn losses(
+        run: &CheckedRun<'_>,
+        owners: &Owners<'_>,
+        stakes: &Stakes,
+        is_relevant: impl Fn(&Key) -> bool,
+    ) -> Vec<Self> {
+        let mut found = Vec::from_iter(Self::lost_writes(run, owners, stakes, is_relevant));
+
+        let defeat = |write: &Write| Copies::of_key(write.key.clone(), run, owners).defeat(write);
+        let mut discarded: Vec<Conflict> = stakes.outranked.iter().filter_map(defeat).collect();
+        if let [Self::LostWrites { lost, .. }] = &found[..] {
+            discarded.retain(|conflict| conflict.loser().is_some_and(|write| !lost.contains(write)));
+        }
+        found.extend((!discarded.is_empty()).then_some(Self::Discarded(discarded)));
+        found
+    }
+
     fn lost_writes(
         run: &CheckedRun<'_>,
-        sim: &Sim,
-        endangered: &[Write],
+        owners: &Owners<'_>,
+        stakes: &Stakes,
         is_relevant: impl Fn(&Key) -> bool,
     ) -> Option<Self> {
-        let mut lost: Vec<ConfirmedWrite> = Vec::new();
-        let mut crashed = Vec::new();
-        for operation in lost_puts(run, &is_relevant, endangered) {
-            let confirmed = ConfirmedWrite::new(operation, operation.op().written()?)?;
-            // Any other write was replaced, or was lost in an earlier crash.
-            let has_just_been_lost = endangered.contains(&confirmed.write) && !lost.contains(&confirmed);
-            if lost.is_empty() || has_just_been_lost {
-                crashed.extend(Copies::new(operation.op(), run, sim)?.crashed_since(operation.called));
-                lost.push(confirmed);
-            }
+        let is_relevant = |key: &Key| stakes.endangered.contains_key(key) || is_relevant(key);
+        let mut lost = Vec::new();
+        let mut crashed = BTreeSet::new();
+        for operation in all_lost_writes(run, &is_relevant, &|key, value| stakes.is_endangered(key, value)) {
+            let copies = Copies::new(operation.op(), run, owners)?;
+            crashed.extend(copies.crashed_since(operation.called));
+            lost.extend(ConfirmedWrite::new(operation, &copies.key));
         }
-        crashed.sort();
-        crashed.dedup();
-        (!lost.is_empty()).then_some(Self::LostWrites { lost, crashed })
+        (!lost.is_empty()).then(|| Self::LostWrites {
+            lost,
+            crashed: crashed.into_iter().collect(),
+            is_partial: false,
+        })
     }
+}
+
+/// Whether one of these consequences says that a merge has discarded a write.
+fn is_discarded(write: &ConfirmedWrite, found: &[Consequence]) -> bool {
+    found.iter().any(|consequence| match consequence {
+        Consequence::Discarded(conflicts) => conflicts.iter().any(|conflict| conflict.loser() == Some(write)),
+        _ => false,
+    })
 }
 
 impl ConfirmedWrite {

@@ -1,20 +1,24 @@
 //! How a fault or a repair ends: who leads once the store has settled, and what clients can do then.
 //!
-//! `trials` finds out the latter, by trying their requests in copies of the run.
+//! `trials` finds out the latter, by trying their requests in copies of the run, with one key of each group
+//! that `keys` forms.
 
+mod keys;
 mod trials;
 
 use alloc::vec::Vec;
 
-use kvs_process::model::{Key, Write};
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_process::status::{Blocked, Need, Wait};
 use kvs_process::store::{ClusterConfig, Role};
-use kvs_sim::world::{Moment, World};
+use kvs_sim::world::World;
 use kvs_sim::{Input, Recording, Replay, WorkMeter};
 
+use self::keys::KeyGroups;
 use self::trials::Trials;
 use super::request::{Blocker, Principle, view_service};
+use super::stakes::Stakes;
 use crate::events::{Absence, Change, Obstacle, Recorder, Shortfall, When, waits_of};
 
 /// The state of a store once it has settled after a fault or a repair.
@@ -24,8 +28,12 @@ pub struct FaultEnding {
     pub when: When,
     /// The server that has become the leader since the fault.
     pub new_leader: Option<NodeId>,
-    /// The access of the first few clients to one key of each shard. A trial that doesn't tell is left out.
+    /// The access of each client to all keys in use, client by client.
     pub access: Vec<Access>,
+    /// The clients whose `access` is incomplete, because a trial doesn't tell.
+    pub untried: Vec<NodeId>,
+    /// Whether a shard has no key in use, so that `access` says nothing about it.
+    pub has_unused_shard: bool,
     /// Why some requests get no reply: the weightiest reason, and maybe one for a request that fails elsewhere. Their
     /// moments are those of the trials.
     pub blockers: Vec<Blocker>,
@@ -37,17 +45,17 @@ pub struct FaultEnding {
     pub lost_view_service: Option<NodeId>,
     /// Why the store works that way.
     pub principles: Vec<Principle>,
-    /// The values that the servers had which have just crashed.
-    pub(crate) endangered: Vec<Write>,
+    /// What the faults may have cost.
+    pub(crate) stakes: Stakes,
 }
 
-/// The kinds of request that a client can make for a key.
+/// The kinds of request that a client can make for some keys.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Access {
     /// The client.
     pub client: NodeId,
-    /// The key. `None` in a store without shards, where all keys are alike.
-    pub key: Option<Key>,
+    /// The keys. If there are none, this is about all keys for which the client has no other access.
+    pub keys: Vec<Key>,
     /// Whether a read succeeds.
     pub can_read: bool,
     /// Whether a write succeeds, maybe only the second.
@@ -122,11 +130,19 @@ impl FaultWatch {
         }
     }
 
-    pub(super) fn finish(self, recorder: &Recorder<'_>, recording: &Recording, work: WorkMeter) -> FaultEnding {
+    pub(super) fn finish(
+        self,
+        recorder: &Recorder<'_>,
+        recording: &Recording,
+        work: WorkMeter,
+        stakes: Stakes,
+    ) -> FaultEnding {
         let config = &recording.config;
         let before = self.before.sim().world();
         let world = self.settled.sim().world();
-        let trials = Trials::run(&self.settled, recording, work);
+        let inputs = &recording.inputs()[..self.settled.inputs_done()];
+        let keys = KeyGroups::find(inputs, config, self.settled.sim());
+        let trials = Trials::run(&self.settled, recording, &keys.groups, work);
 
         let blockers = trials.main_blockers();
         let coping = if !blockers.is_empty() {
@@ -146,12 +162,14 @@ impl FaultWatch {
                 .last_elected
                 .filter(|leader| leads(*leader, world) && !leads(*leader, before)),
             access: trials.access,
+            untried: trials.untried,
+            has_unused_shard: keys.has_unused_shard,
             blockers,
             coping,
             unneeded: Vec::new(),
             lost_view_service: view_service(config).filter(|service| !world.is_up(*service)),
             principles: Vec::new(),
-            endangered: values_on_crashing_servers(&recording.inputs()[self.before.inputs_done()..], before),
+            stakes,
         };
         ending.unneeded = unneeded(&ending, config, world);
         ending.principles = self.principles(&ending, config);
@@ -205,29 +223,10 @@ fn unneeded(ending: &FaultEnding, config: &ClusterConfig, world: &World) -> Vec<
         Some(_) => return Vec::new(),
         None => &[],
     };
-    // With shards, only some keys have been tried.
-    let is_known = !ending.access.is_empty() && !ending.blocks_requests() && config.sharding.is_none();
+    // With shards, only the keys in use have been tried.
+    let is_known = ending.untried.is_empty() && !ending.blocks_requests() && config.sharding.is_none();
     let down = config.server_ids().filter(|server| !world.is_up(*server));
     down.filter(|server| is_known && !named.contains(server)).collect()
-}
-
-/// Returns the values in the storage of the servers that these inputs crash.
-fn values_on_crashing_servers(inputs: &[(Moment, Input)], world: &World) -> Vec<Write> {
-    let mut writes = Vec::new();
-    for (_, input) in inputs {
-        if let Input::Crash(node) | Input::Wipe(node) = *input
-            && world.is_up(node)
-            && let Some(server) = world.node(node).as_server()
-        {
-            for entry in &*server.storage().all() {
-                writes.extend(entry.values.iter().map(|value| Write {
-                    key: entry.key.clone(),
-                    value: Some(value.clone()),
-                }));
-            }
-        }
-    }
-    writes
 }
 
 /// Returns a wait for something other than answers that is still open when the look ahead ends.

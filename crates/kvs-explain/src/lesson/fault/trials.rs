@@ -5,18 +5,15 @@ use alloc::vec::Vec;
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::routing::RoutingOptions;
-use kvs_process::routing::map::ShardMap;
 use kvs_process::status::Blocked;
 use kvs_sim::{Input, Recording, Replay, WorkMeter};
 
 use super::{Access, Coping};
-use crate::events::{Absence, Obstacle, Recorder, Shortfall, waits_of};
+use crate::events::{Absence, Obstacle, Recorder, Shortfall, WORK_MAX, waits_of};
 use crate::lesson::request::{Basis, Blocker, Circumstance, Reply, RequestWatch};
 
-/// The most clients whose requests are tried.
-const CLIENTS_MAX: usize = 3;
-/// The most shards for which a key is tried.
-const SHARDS_MAX: usize = 4;
+/// Copying the run for a trial takes as long as this many events.
+const SETUP_EVENTS: u64 = 10;
 /// A key and a value that a reader is unlikely to have used. A new key has no version that a write could conflict with.
 const UNUSED: &str = "…";
 
@@ -30,6 +27,8 @@ pub(super) struct Trials<'a> {
     /// The work for the look ahead and all trials. Once it reaches its limit, they no longer tell anything.
     work: WorkMeter,
     pub(super) access: Vec<Access>,
+    /// The clients for which a trial doesn't tell.
+    pub(super) untried: Vec<NodeId>,
     /// The obstacles of the requests that got no reply.
     blockers: Vec<Blocker>,
     /// How the writes that got a reply have got around the faults.
@@ -44,37 +43,40 @@ struct Trial {
 }
 
 impl<'a> Trials<'a> {
-    /// Tries a write and a read for each client and shard, at the current moment of `replay`.
-    pub(super) fn run(replay: &'a Replay, recording: &'a Recording, work: WorkMeter) -> Self {
+    /// Tries a write and a read for each client and each group of keys, at the current moment of `replay`.
+    pub(super) fn run(replay: &'a Replay, recording: &'a Recording, groups: &[Vec<Key>], work: WorkMeter) -> Self {
         let mut trials = Self {
             replay,
             recording,
             work,
             access: Vec::new(),
+            untried: Vec::new(),
             blockers: Vec::new(),
             copings: Vec::new(),
         };
-        let keys = sample_keys(replay, recording);
-        for client in recording.config.client_ids().take(CLIENTS_MAX) {
-            for key in &keys {
-                let access = trials.try_key(client, key.clone());
-                trials.access.extend(access);
+        for client in recording.config.client_ids() {
+            for keys in groups {
+                match trials.try_keys(client, keys) {
+                    Some(access) => trials.access.push(access),
+                    None => trials.untried.push(client),
+                }
             }
         }
+        trials.untried.dedup();
         trials
     }
 
-    /// Returns `None` if the trials don't tell.
-    fn try_key(&mut self, client: NodeId, key: Option<Key>) -> Option<Access> {
+    /// Tries the first of some keys that fare alike. Returns `None` if the trials don't tell.
+    fn try_keys(&mut self, client: NodeId, keys: &[Key]) -> Option<Access> {
         let config = &self.recording.config;
         // In a transaction, a write may only go into the client's buffer.
         let is_in_transaction = self.replay.sim().world().node(client).as_client()?.is_in_transaction();
-        if is_in_transaction || config.servers_run_transactions() {
+        if is_in_transaction || config.servers_run_transactions() || self.work.spent() > WORK_MAX {
             return None;
         }
         let workload = config.workload();
         let (write, read) = if workload.has_keys() {
-            let key = key.clone().unwrap_or_else(|| Key::abridged(UNUSED));
+            let key = keys.first().cloned().unwrap_or_else(|| Key::abridged(UNUSED));
             (
                 KVSOperation::Put(key.clone(), Value::abridged(UNUSED)),
                 KVSOperation::Get(key),
@@ -105,7 +107,7 @@ impl<'a> Trials<'a> {
         self.blockers.extend(read.result.err());
         Some(Access {
             client,
-            key,
+            keys: keys.to_vec(),
             can_read,
             can_write,
             must_fail_over,
@@ -120,6 +122,7 @@ impl<'a> Trials<'a> {
         client: NodeId,
         op: KVSOperation,
     ) -> Option<Trial> {
+        self.work.add_events(SETUP_EVENTS, replay.sim().world());
         let call = (replay.moment(), Input::call(client, op, None));
         recording.swap_tail(replay.inputs_done(), vec![call]);
 
@@ -199,27 +202,4 @@ impl<'a> Trials<'a> {
             trial.wait.goal = ANY_REQUEST.into();
         }
     }
-}
-
-/// Returns the most recently used key of each shard. Without shards, any key will do.
-fn sample_keys(replay: &Replay, recording: &Recording) -> Vec<Option<Key>> {
-    let Some((shards, view)) = recording.config.sharding.as_ref().zip(replay.sim().newest_view()) else {
-        return vec![None];
-    };
-    let map = ShardMap::new(shards.options.placement, view.clone());
-
-    let mut keys: Vec<Key> = Vec::new();
-    for (_, input) in recording.inputs().iter().rev() {
-        if let Input::Call { call, .. } = input
-            && let Some(key) = call.op.key()
-            && keys.len() < SHARDS_MAX
-            && keys.iter().all(|other| map.owner(other) != map.owner(key))
-        {
-            keys.push(key.clone());
-        }
-    }
-    if keys.is_empty() {
-        keys.push(Key::abridged("x"));
-    }
-    keys.into_iter().map(Some).collect()
 }

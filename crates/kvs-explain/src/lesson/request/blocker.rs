@@ -16,6 +16,7 @@ use kvs_sim::{History, Input, Sim, WorkMeter};
 
 use super::watch::RequestWatch;
 use crate::events::{Absence, Obstacle, Recorder, Shortfall, Step, WORK_MAX, When, waits_of};
+use crate::lesson::owners::Owners;
 
 /// How long a store gets to recover from its faults, before a request is tried again.
 const RECOVERY: Span = Span::from_secs(10);
@@ -100,7 +101,9 @@ impl RequestWatch<'_> {
             client: self.client,
             lost_view_service: view_service(&self.recording.config).filter(|service| !world.is_up(*service)),
             principle: principle(&obstacle, &self.recording.config, world),
-            nearby: is_unreachable.then(|| self.hopeless_wait_nearby(world)).flatten(),
+            nearby: is_unreachable
+                .then(|| self.hopeless_wait_nearby(replay.sim()))
+                .flatten(),
             obstacle,
             circumstance,
         })
@@ -163,9 +166,13 @@ impl RequestWatch<'_> {
         (servers.len() > 1 && absent.len() == servers.len()).then_some(Circumstance::Isolated(absent))
     }
 
-    /// If a wall cuts the client off, finds a server on its side that can't serve any request while the faults last.
-    fn hopeless_wait_nearby(&self, world: &World) -> Option<Shortfall> {
+    /// If a wall cuts the client off, finds a server on its side that could have its key, but can't serve any request
+    /// while the faults last.
+    fn hopeless_wait_nearby(&self, sim: &Sim) -> Option<Shortfall> {
+        let world = sim.world();
+        let owners = Owners::new(&self.recording.config, sim);
         let mut servers: Vec<NodeId> = self.recording.config.server_ids().collect();
+        servers.retain(|server| self.op.key().is_none_or(|key| owners.may_serve(*server, key)));
         let absent = Absence::among(&servers, self.client, world);
         absent.iter().find(|(_, why)| *why == Absence::BehindWall)?;
 

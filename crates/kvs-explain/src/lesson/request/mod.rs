@@ -23,6 +23,7 @@ pub(super) use self::blocker::view_service;
 pub use self::blocker::{Blocker, Circumstance, Principle};
 pub use self::reply::{Basis, Cost, Delay, Reply, Spread};
 pub(super) use self::watch::RequestWatch;
+use super::stakes::Stakes;
 use crate::events::Recorder;
 
 /// How a request ends, if the run gets no inputs other than the recorded ones.
@@ -38,6 +39,8 @@ pub struct RequestEnding {
     pub began: Time,
     /// The outcome for the client.
     pub end: RequestEnd,
+    /// What the faults during the request may have cost.
+    pub(crate) stakes: Stakes,
 }
 
 /// The outcome of a request for its client.
@@ -60,7 +63,7 @@ impl RequestEnding {
     pub fn find(replay: Replay, recording: &Recording) -> Option<Self> {
         let mut recorder = Recorder::new(replay, recording);
         let watch = RequestWatch::run_to_end(&mut recorder, recording, &mut WorkMeter::default())?;
-        watch.finish(&recorder, Some(recorder.world().now()))
+        watch.finish(&recorder, Some(recorder.world().now()), Stakes::default())
     }
 
     /// Returns the reply, if there is one.

@@ -90,6 +90,8 @@ pub enum Spread {
     },
     /// Some replicas don't get it.
     Incomplete {
+        /// The last server that gets the write.
+        holder: NodeId,
         /// Those replicas.
         lacking: Vec<NodeId>,
         /// Those among them that are out of reach for the last replica that gets it.
@@ -283,6 +285,7 @@ impl RequestWatch<'_> {
         let lacking = self.tracker.left_behind();
         if !lacking.is_empty() {
             return Some(Spread::Incomplete {
+                holder: last.node,
                 absent: Absence::among(&lacking, last.node, recorder.world()),
                 lacking,
                 after: settled.filter(|settled| *settled > replied)?.since(replied),

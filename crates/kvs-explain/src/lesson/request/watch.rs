@@ -13,6 +13,7 @@ use kvs_sim::{Input, Recording, Replay, WorkMeter};
 use super::progress::{ProgressTracker, StepProgress};
 use super::{RequestEnd, RequestEnding};
 use crate::events::{ClientReport, EventLog, Recorder, Step, Trigger};
+use crate::lesson::stakes::Stakes;
 
 /// How long a simulation waits for a reply. The built-in clients time out sooner than this.
 const REPLY_WAIT_MAX: Span = Span::from_secs(30);
@@ -153,7 +154,12 @@ impl<'a> RequestWatch<'a> {
 
     /// Returns how the request ends. `settled` is the time up to which nothing more happens. If that is `None`, the
     /// simulation was cut short, and nothing is known about a request that hasn't ended.
-    pub(in crate::lesson) fn finish(self, recorder: &Recorder<'_>, settled: Option<Time>) -> Option<RequestEnding> {
+    pub(in crate::lesson) fn finish(
+        self,
+        recorder: &Recorder<'_>,
+        settled: Option<Time>,
+        stakes: Stakes,
+    ) -> Option<RequestEnding> {
         let end = match self.reply(recorder, settled) {
             Some(reply) => RequestEnd::Reply(Box::new(reply)),
             None if self.end.is_none() && settled.is_none() => return None,
@@ -171,6 +177,7 @@ impl<'a> RequestWatch<'a> {
             called: self.called,
             began: self.root.map_or(self.called, |root| recorder.log.steps[root].at.time),
             end,
+            stakes,
         })
     }
 

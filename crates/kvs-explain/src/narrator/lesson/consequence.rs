@@ -13,12 +13,20 @@ use kvs_sim::world::World;
 use crate::anomaly::disjoint_quorums;
 use crate::events::Absence;
 use crate::lesson::{ConfirmedWrite, Conflict, Consequence, ReplicaGroup, Staleness};
+use crate::narrator::lists::{all_of, none_of, quote_keys};
 use crate::narrator::{Narrator, join, waits};
 
 /// The most groups of replicas whose values a sentence lists.
 const GROUPS_MAX: usize = 3;
-/// The most lost writes that a sentence names.
-const WRITES_MAX: usize = 3;
+
+/// Names the gravest of these consequences in a sentence, and counts all losses among them together.
+pub(super) fn headline(consequences: &[Consequence]) -> String {
+    match consequences {
+        [] => String::new(),
+        [first, second, ..] if first.is_loss() && second.is_loss() => "Confirmed writes are lost.".into(),
+        [gravest, ..] => capitalize(summary(gravest) + "."),
+    }
+}
 
 /// Names the consequence in a few words, without a period.
 pub(super) fn summary(consequence: &Consequence) -> String {
@@ -26,8 +34,11 @@ pub(super) fn summary(consequence: &Consequence) -> String {
         Consequence::StaleRead { .. } => "a stale read".into(),
         Consequence::NonMonotonicRead { .. } => "reads have gone back in time".into(),
         Consequence::LostWrites { lost, .. } if lost.len() > 1 => "confirmed writes are lost".into(),
+        Consequence::Discarded(conflicts) if conflicts.len() > 1 => "confirmed writes are lost".into(),
         Consequence::LateWrite { .. } => "a write without a reply has taken effect".into(),
-        Consequence::LostWrites { .. } | Consequence::LostConflict(_) => "a confirmed write is lost".into(),
+        Consequence::LostWrites { .. } | Consequence::Discarded(_) | Consequence::LostConflict(_) => {
+            "a confirmed write is lost".into()
+        }
         Consequence::Resolution { .. } => "it resolves the conflict".into(),
         Consequence::Disagreement { .. } => "the replicas disagree".into(),
         Consequence::Agreement { key, values, .. } if values.is_empty() => {
@@ -38,11 +49,14 @@ pub(super) fn summary(consequence: &Consequence) -> String {
 }
 
 /// Explains the gravest of these consequences. The others follow from it, except for a write's resolution of a
-/// conflict.
+/// conflict, and for the writes that merges have discarded.
 pub(super) fn causes(consequences: &[Consequence], narrator: &Narrator<'_>, world: &World) -> String {
     let others = consequences.iter().skip(1);
-    let resolution = others.filter(|other| matches!(other, Consequence::Resolution { .. }));
-    let told = resolution.chain(consequences.first());
+    let resolution = others
+        .clone()
+        .filter(|other| matches!(other, Consequence::Resolution { .. }));
+    let discarded = others.filter(|other| matches!(other, Consequence::Discarded(_)));
+    let told = resolution.chain(consequences.first()).chain(discarded);
     join(told.map(|consequence| cause(consequence, narrator, world)))
 }
 
@@ -62,18 +76,30 @@ pub(super) fn cause(consequence: &Consequence, narrator: &Narrator<'_>, world: &
             let value = quote(seen.value.as_slice());
             format!("{} had already read {value}{why}.", narrator.name(*reader))
         }
-        Consequence::LostWrites { lost, crashed } => {
-            let names: Vec<String> = lost
-                .iter()
-                .take(WRITES_MAX)
-                .map(|lost| name_write(lost, narrator))
-                .collect();
-            let writes = names.join(" or ");
+        Consequence::LostWrites {
+            lost,
+            crashed,
+            is_partial,
+        } => {
+            let writes = none_of(lost.iter().map(|lost| name_write(lost, narrator)).collect(), "writes");
+            let remark = if *is_partial {
+                " Earlier writes may be lost, too."
+            } else {
+                ""
+            };
             if crashed.is_empty() {
-                return format!("No server has {writes} anymore.");
+                return format!("No server has {writes} anymore.{remark}");
             }
             let crashed = capitalize(narrator.name_all(crashed));
-            format!("{crashed} crashed, and no server has {writes} in memory or on disk.")
+            format!("{crashed} crashed, and no server has {writes} in memory or on disk.{remark}")
+        }
+        Consequence::Discarded(conflicts) => {
+            if let [only] = &conflicts[..] {
+                return only.describe(narrator, world);
+            }
+            let losers = conflicts.iter().filter_map(Conflict::loser);
+            let writes = all_of(losers.map(|write| name_write(write, narrator)).collect(), "writes");
+            format!("{writes} were confirmed, but each has lost against a concurrent write.")
         }
         Consequence::LateWrite {
             client,
@@ -94,6 +120,7 @@ pub(super) fn cause(consequence: &Consequence, narrator: &Narrator<'_>, world: &
             restarted,
             holding_back,
             is_rumor_dead,
+            other_keys,
         } => {
             let why = match explain_disagreement(groups, restarted, narrator, world) {
                 Some(fault) => fault,
@@ -104,7 +131,9 @@ pub(super) fn cause(consequence: &Consequence, narrator: &Narrator<'_>, world: &
                 None if *is_rumor_dead => "The rumor has died: no replica spreads it anymore.".into(),
                 None => "Not every write has reached every replica.".into(),
             };
-            join([list_holdings(key, groups, narrator), why])
+            let others = (!other_keys.is_empty())
+                .then(|| format!("Replicas also disagree on {}.", all_of(quote_keys(other_keys), "keys")));
+            join([list_holdings(key, groups, narrator), why, others.unwrap_or_default()])
         }
         Consequence::Resolution { siblings, only_on } => {
             let place = only_on
@@ -180,7 +209,7 @@ fn explain_staleness(replica: NodeId, staleness: &Staleness, narrator: &Narrator
     let name = narrator.name(replica);
     match staleness {
         Staleness::HeldBack => format!("{name} holds its newest value back"),
-        Staleness::CutOff(absent) => match waits::common_absence(absent, narrator) {
+        Staleness::CutOff(absent) => match waits::common_absence(absent, replica, narrator) {
             Some(absence) => format!("{name} can't get it, because {absence}"),
             None => format!("{name} can't reach a replica that has it"),
         },
@@ -222,7 +251,17 @@ fn list_holdings(key: &Key, groups: &[ReplicaGroup], narrator: &Narrator<'_>) ->
         let verb = if replicas.len() == 1 { "has" } else { "have" };
         format!("{} {verb} {}", narrator.name_all(replicas), quote(values))
     };
-    let mut holdings: Vec<String> = groups.iter().take(GROUPS_MAX).map(describe).collect();
+    let listed = if groups.len() > GROUPS_MAX {
+        GROUPS_MAX - 1
+    } else {
+        groups.len()
+    };
+    let (named, others) = groups.split_at(listed);
+    let mut holdings: Vec<String> = named.iter().map(describe).collect();
+    if !others.is_empty() {
+        let count: usize = others.iter().map(|group| group.replicas.len()).sum();
+        holdings.push(format!("{count} more replicas differ from these"));
+    }
     let last = holdings.pop().unwrap_or_default();
     format!("For `{key}`, {}, and {last}.", holdings.join(", "))
 }
@@ -234,11 +273,15 @@ fn explain_disagreement(
     narrator: &Narrator<'_>,
     world: &World,
 ) -> Option<String> {
-    let (largest, others) = groups.split_first()?;
-    let others: Vec<NodeId> = others.iter().flat_map(|group| group.replicas.clone()).collect();
-    let mut absent = Absence::among(&others, largest.replicas[0], world);
+    // The replicas are seen from the side of the client that has asked, or else from that of the largest group.
+    let replicas = groups.iter().flat_map(|group| group.replicas.iter().copied());
+    let near = replicas.clone().find(|replica| narrator.near.contains(replica));
+    let from = near.or(replicas.clone().next())?;
+    let others = groups.iter().filter(|group| !group.replicas.contains(&from));
+    let others: Vec<NodeId> = others.flat_map(|group| group.replicas.clone()).collect();
+    let mut absent = Absence::among(&others, from, world);
     absent.retain(|(_, why)| *why != Absence::Held);
-    let absences = waits::absences(&absent, narrator);
+    let absences = waits::absences(&absent, from, narrator);
     if restarted.is_empty() {
         return (!absences.is_empty()).then_some(absences);
     }

@@ -3,13 +3,18 @@
 use alloc::string::String;
 use alloc::vec::Vec;
 
+use kvs_process::model::Key;
 use kvs_process::process::NodeId;
 use kvs_sim::words::{capitalize, list};
 use kvs_sim::world::World;
 
 use super::{consequence, request};
 use crate::lesson::{Access, Consequence, Coping, FaultEnding};
+use crate::narrator::lists::{all_of, none_of, quote_keys};
 use crate::narrator::{Narration, Narrator, Topic, join, waits};
+
+/// If all keys fare alike and there are more than this, a sentence only counts them.
+const KEYS_NAMED_MAX: usize = 3;
 
 pub(super) fn narrate(
     fault: &FaultEnding,
@@ -17,10 +22,13 @@ pub(super) fn narrate(
     narrator: &Narrator<'_>,
     world: &World,
 ) -> Narration {
-    let access = access(&fault.access, narrator);
-    if let Some(gravest) = consequences.first() {
-        let mut narration = Narration::new(capitalize(consequence::summary(gravest) + "."));
+    let access = access(fault, narrator);
+    if !consequences.is_empty() {
+        let mut narration = Narration::new(consequence::headline(consequences));
         narration.add(Topic::Cause, consequence::causes(consequences, narrator, world));
+        if let [_, .., agreement @ Consequence::Agreement { .. }] = consequences {
+            narration.add(Topic::Cause, capitalize(consequence::summary(agreement) + "."));
+        }
         narration.add(Topic::Cause, access);
         return narration;
     }
@@ -31,7 +39,9 @@ pub(super) fn narrate(
             .new_leader
             .map(|leader| format!("{} has taken over.", narrator.name(leader))),
     );
-    causes.extend(fault.blockers.iter().map(|blocker| request::blocker(blocker, narrator)));
+    for blocker in &fault.blockers {
+        causes.push(request::blocker(blocker, &narrator.beside(blocker.client, None, world)));
+    }
     causes.extend(fault.coping.as_ref().map(|found| coping(found, narrator)));
     if !fault.unneeded.is_empty() {
         causes.push(format!(
@@ -50,12 +60,16 @@ pub(super) fn narrate(
     narration
 }
 
-/// Says what each client can do. Clients that can do the same share their sentence.
-fn access(all: &[Access], narrator: &Narrator<'_>) -> String {
+/// Says what each client can do. Clients that can do the same share their sentence, and those in trouble come first.
+fn access(fault: &FaultEnding, narrator: &Narrator<'_>) -> String {
+    let all = &fault.access;
+    let mut by_client: Vec<&[Access]> = all.chunk_by(|one, other| one.client == other.client).collect();
+    by_client.sort_by_key(|of_client| of_client.iter().all(|access| access.can_read && access.can_write));
+
     let mut sides: Vec<(Vec<NodeId>, String)> = Vec::new();
-    for of_client in all.chunk_by(|one, other| one.client == other.client) {
+    for of_client in by_client {
         let client = of_client[0].client;
-        let own = abilities(of_client);
+        let own = abilities(of_client, !fault.untried.contains(&client));
         match sides.iter_mut().find(|(_, other)| *other == own) {
             Some((clients, _)) => clients.push(client),
             None => sides.push((vec![client], own)),
@@ -63,7 +77,7 @@ fn access(all: &[Access], narrator: &Narrator<'_>) -> String {
     }
     let mut sentences: Vec<String> = Vec::new();
     for (clients, abilities) in &sides {
-        sentences.push(format!("{} {abilities}.", narrator.name_all(clients)));
+        sentences.push(format!("{} {abilities}.", name_clients(clients, narrator)));
     }
 
     let delayed = all.iter().filter(|access| access.must_fail_over);
@@ -74,36 +88,50 @@ fn access(all: &[Access], narrator: &Narrator<'_>) -> String {
     if !delayed.is_empty() {
         sentences.push(format!("But {} next write may time out.", list(delayed)));
     }
+    if !all.is_empty() && !fault.untried.is_empty() {
+        let clients = name_clients(&fault.untried, narrator);
+        sentences.push(format!("Not all requests of {clients} were tried."));
+    }
     narrator.sentence(join(sentences))
 }
 
-/// Returns a clause such as "can read and write `pin`, and can read but not write `cart`".
-fn abilities(of_client: &[Access]) -> String {
+fn name_clients(clients: &[NodeId], narrator: &Narrator<'_>) -> String {
+    list(clients.iter().map(|client| narrator.name(*client).into()).collect())
+}
+
+/// Returns a clause such as "can read but not write `cart`, and can read and write `pin`", with the bad news first.
+/// `is_complete` says whether all keys in use have been tried.
+fn abilities(of_client: &[Access], is_complete: bool) -> String {
     let mut clauses = Vec::new();
     for (can_read, can_write, words) in [
-        (true, true, "can read and write"),
-        (true, false, "can read but not write"),
-        (false, true, "can write but not read"),
         // A write may still take effect, if only its reply is lost.
         (false, false, "can't get a reply"),
+        (false, true, "can write but not read"),
+        (true, false, "can read but not write"),
+        (true, true, "can read and write"),
     ] {
         let is_alike = |access: &&Access| access.can_read == can_read && access.can_write == can_write;
         let alike: Vec<&Access> = of_client.iter().filter(is_alike).collect();
-        let keys: Vec<String> = alike
-            .iter()
-            .flat_map(|access| &access.key)
-            .map(|key| format!("`{key}`"))
-            .collect();
         if alike.is_empty() {
             continue;
         }
-        clauses.push(if keys.is_empty() {
-            words.into()
-        } else if can_read || can_write {
-            format!("{words} {}", list(keys))
-        } else {
-            format!("{words} for {}", keys.join(" or "))
-        });
+        let is_all = is_complete && alike.len() == of_client.len();
+        let is_served = can_read || can_write;
+
+        let keys: Vec<&Key> = alike.iter().flat_map(|access| &access.keys).collect();
+        let object = match (alike.iter().any(|access| access.keys.is_empty()), is_served) {
+            (true, _) if is_all => {
+                clauses.push(words.into());
+                continue;
+            }
+            (true, _) => "other keys".into(),
+            (false, true) if is_all && keys.len() > KEYS_NAMED_MAX => format!("all {} keys", keys.len()),
+            (false, false) if is_all && keys.len() > KEYS_NAMED_MAX => format!("any of the {} keys", keys.len()),
+            (false, true) => all_of(quote_keys(keys), "keys"),
+            (false, false) => none_of(quote_keys(keys), "keys"),
+        };
+        let preposition = if is_served { "" } else { " for" };
+        clauses.push(format!("{words}{preposition} {object}"));
     }
     let has_but = of_client.iter().any(|access| access.can_read != access.can_write);
     clauses.join(if has_but { ", and " } else { ", but " })
@@ -129,7 +157,7 @@ fn coping(coping: &Coping, narrator: &Narrator<'_>) -> String {
         }
         Coping::Alone(server, absent) => {
             let absence = if narrator.config.replication().gossips() {
-                waits::common_absence(absent, narrator)
+                waits::common_absence(absent, *server, narrator)
             } else {
                 None
             };

@@ -40,7 +40,10 @@ impl Lesson<'_> {
 
     fn principles(&self) -> Vec<Principle> {
         // The store's reason is about a write that spreads, so it doesn't fit one that has lost a conflict.
-        if matches!(self.consequences.first(), Some(Consequence::LostConflict(_))) {
+        if matches!(
+            self.consequences.first(),
+            Some(Consequence::LostConflict(_) | Consequence::Discarded(_))
+        ) {
             return Vec::new();
         }
         match self.ending {

@@ -9,7 +9,7 @@ use kvs_sim::words::{counted, list, span};
 use kvs_sim::world::World;
 
 use super::consequence;
-use crate::events::Obstacle;
+use crate::events::{Absence, Obstacle};
 use crate::lesson::{Basis, Blocker, Circumstance, Consequence, Cost, Delay, Reply, RequestEnd, RequestEnding, Spread};
 use crate::narrator::{Narration, Narrator, Topic, join, requests, waits};
 
@@ -19,6 +19,33 @@ pub(super) fn narrate(
     narrator: &Narrator<'_>,
     world: &World,
 ) -> Narration {
+    let visited = request.reply().map_or(&[][..], |reply| &reply.visited);
+    let contact = visited.iter().copied().rfind(|node| narrator.config.is_server(*node));
+    let narrator = narrator.beside(request.client, contact, world);
+
+    let apart = consequences.iter().rposition(|found| is_loss_apart(found, request));
+    let (losses, own) = consequences.split_at(apart.map_or(0, |last| last + 1));
+    let mut narration = outcome(request, own, &narrator, world);
+    if !losses.is_empty() {
+        narration.lead_with(consequence::causes(losses, &narrator, world));
+        narration.lead_with(consequence::headline(losses));
+    }
+    narration
+}
+
+/// Whether a consequence is a loss that faults have caused during a request, and that doesn't explain its reply.
+fn is_loss_apart(consequence: &Consequence, request: &RequestEnding) -> bool {
+    match consequence {
+        Consequence::LostWrites { lost, .. } => {
+            let is_served = request.reply().is_some_and(|reply| reply.outcome.is_success());
+            !is_served || lost.iter().any(|lost| Some(&lost.write.key) != request.op.key())
+        }
+        Consequence::Discarded(_) => true,
+        _ => false,
+    }
+}
+
+fn outcome(request: &RequestEnding, consequences: &[Consequence], narrator: &Narrator<'_>, world: &World) -> Narration {
     let reply = match &request.end {
         RequestEnd::Reply(reply) => reply,
         RequestEnd::Silence { timeout, blocker } => {
@@ -130,15 +157,23 @@ fn spread(spread: &Spread, narrator: &Narrator<'_>) -> String {
             let verb = if *is_executed { "executes" } else { "gets" };
             format!("The last {noun} {verb} the write {} after the reply.", span(*after))
         }
-        Spread::Incomplete { lacking, absent, after } => {
+        Spread::Incomplete {
+            holder,
+            lacking,
+            absent,
+            after,
+        } => {
+            let is_near_behind_wall =
+                |(server, why): &(NodeId, Absence)| *why == Absence::BehindWall && narrator.near.contains(server);
             if absent.len() == lacking.len()
-                && let Some(absence) = waits::common_absence(absent, narrator)
+                && !absent.iter().any(is_near_behind_wall)
+                && let Some(absence) = waits::common_absence(absent, *holder, narrator)
             {
                 return format!("{absence}, and can't get the write for now.");
             }
             let later = span(Span::from_secs(after.as_us() / 1_000_000));
             let who = narrator.name_all(lacking);
-            let absences = waits::absences(absent, narrator);
+            let absences = waits::absences(absent, *holder, narrator);
             format!("Unless something changes, {who} will still lack the write {later} later.{absences}")
         }
     }
@@ -205,15 +240,15 @@ pub(super) fn blocker(blocker: &Blocker, narrator: &Narrator<'_>) -> String {
         (Some(Circumstance::Isolated(absent)), _) => {
             format!(
                 "{client} can't reach any server.{}",
-                waits::absences_of_all(absent, narrator)
+                waits::absences_of_all(absent, blocker.client, narrator)
             )
         }
         (Some(Circumstance::OnlyServer), Obstacle::Unreachable { to, why, .. }) => {
-            let absence = waits::absence(&[*to], *why, narrator);
+            let absence = waits::absence(&[*to], *why, blocker.client, narrator);
             format!("{client} only tries {}, and {absence}.", narrator.name(*to))
         }
         (Some(Circumstance::OnlyServerForWrite { .. }), Obstacle::Unreachable { to, why, .. }) => {
-            let absence = waits::absence(&[*to], *why, narrator);
+            let absence = waits::absence(&[*to], *why, blocker.client, narrator);
             format!(
                 "For a write, {client} only tries {}, and {absence}.",
                 narrator.name(*to)

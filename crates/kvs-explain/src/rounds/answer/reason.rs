@@ -277,7 +277,10 @@ impl<'a> ReasonWriter<'a> {
         let Reaction { received, sent, .. } = self.reaction;
         let is_lost_answer = matches!((&received[..], &sent[..]), ([question], [answer]) if answer.to == question.from);
         let fate = if is_lost_answer { "The answer is lost." } else { "" };
-        Some(join([fate, &waits::absences(&absent, self.narrator)]))
+        Some(join([
+            fate,
+            &waits::absences(&absent, self.reaction.node, self.narrator),
+        ]))
     }
 
     /// Returns the wait that the reaction has left open, if that is news.

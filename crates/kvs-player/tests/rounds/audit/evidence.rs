@@ -1,5 +1,7 @@
 //! Plain replays: of the latest request, or of the requests that clients could make after a fault.
 
+use std::collections::BTreeSet;
+
 use kvs_player::Player;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::process::NodeId;
@@ -60,14 +62,9 @@ impl Evidence {
 
     pub(super) fn of_trials(player: &Player) -> Self {
         let now = Runner::until(player.recording().clone(), player.now());
-        let keys: &[&str] = if player.config().sharding.is_some() {
-            &["cart", "pin"]
-        } else {
-            &["other"]
-        };
         let mut trials = Vec::new();
         for client in player.config().client_ids() {
-            for key in keys.iter().map(|key| Key::abridged(key)) {
+            for key in keys_to_try(player) {
                 let put = KVSOperation::Put(key.clone(), Value::abridged("trial"));
                 let write = Attempt::of_call(&now, client, put.clone());
                 trials.push(Trial {
@@ -90,6 +87,24 @@ impl Evidence {
     pub(super) fn failures(&self) -> impl Iterator<Item = &Attempt> + Clone {
         self.attempts().filter(|attempt| !attempt.outcome.is_success())
     }
+}
+
+/// Returns each key that a client has used. Without shards, a new key stands for those that can't differ from it.
+fn keys_to_try(player: &Player) -> BTreeSet<Key> {
+    let config = player.config();
+    let mut keys = BTreeSet::new();
+    if config.sharding.is_some() || config.values.merging().is_some() {
+        let operations = player.history().latest(player.now()).map(|operation| operation.op());
+        let calls = player.past_inputs().iter().filter_map(|(_, input)| match input {
+            Input::Call { call, .. } => Some(&call.op),
+            _ => None,
+        });
+        keys.extend(operations.chain(calls).filter_map(KVSOperation::key).cloned());
+    }
+    if config.sharding.is_none() {
+        keys.insert(Key::abridged("other"));
+    }
+    keys
 }
 
 impl Attempt {

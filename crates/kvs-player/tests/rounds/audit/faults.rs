@@ -6,21 +6,25 @@ use kvs_process::status::{Need, ServerRole};
 use kvs_sim::Runner;
 
 use super::evidence::Trial;
-use super::{Audit, Template, items, parts};
+use super::{Audit, Listing, Template};
 use crate::rounds::facts::absence;
 
+/// The words for what a client can do, with whether it can read, and whether it can write.
+const ABILITIES: [(&str, bool, bool); 4] = [
+    ("can read and write", true, true),
+    ("can read but not write", true, false),
+    ("can write but not read", false, true),
+    ("can't get a reply", false, false),
+];
+
 pub(super) const TEMPLATES: &[Template] = &[
-    ("* can read and write*.", |audit, parts| {
-        audit.has_access(parts, true, true)
-    }),
-    ("* can read but not write*.", |audit, parts| {
-        audit.has_access(parts, true, false)
-    }),
-    ("* can write but not read*.", |audit, parts| {
-        audit.has_access(parts, false, true)
-    }),
-    ("* can't get a reply*.", |audit, parts| {
-        audit.has_access(parts, false, false)
+    ("* can read and write*.", |audit, _| audit.has_access()),
+    ("* can read but not write*.", |audit, _| audit.has_access()),
+    ("* can write but not read*.", |audit, _| audit.has_access()),
+    ("* can't get a reply*.", |audit, _| audit.has_access()),
+    // The omissions check that this excuses nothing in a run of ordinary size.
+    ("Not all requests of * were tried.", |audit, parts| {
+        Some(!audit.nodes(parts[0])?.is_empty())
     }),
     ("But * next write may time out.", |audit, parts| {
         let clients = audit.nodes(&parts[0].replace("'s", ""))?;
@@ -94,13 +98,13 @@ pub(super) const TEMPLATES: &[Template] = &[
 ];
 
 impl Trial {
-    fn fails_over(&self) -> bool {
+    pub(super) fn fails_over(&self) -> bool {
         self.second_write
             .as_ref()
             .is_some_and(|second| second.outcome.is_success())
     }
 
-    fn can_write(&self) -> bool {
+    pub(super) fn can_write(&self) -> bool {
         self.write.outcome.is_success() || self.fails_over()
     }
 }
@@ -113,20 +117,51 @@ impl Audit<'_> {
             .filter(move |trial| trial.read.client == client)
     }
 
-    /// Checks what some clients can do with the keys that follow, and then any further clause about them.
-    fn has_access(&mut self, found: &[&str], can_read: bool, can_write: bool) -> Option<bool> {
-        let (clients, rest) = (found[0], found[1]);
-        if let Some(&[keys, clause]) = parts("*, but can*", rest).or(parts("*, and can*", rest)).as_deref() {
-            let holds = self.has_access(&[clients, keys], can_read, can_write)?;
-            return Some(holds && self.holds(&format!("{clients} can{clause}.")));
+    /// Checks all sentences about what clients can do. Each must account for every key.
+    fn has_access(&self) -> Option<bool> {
+        for (clients, predicate) in self.accesses() {
+            for client in self.nodes(clients)? {
+                if !self.can_do(client, predicate)? {
+                    return Some(false);
+                }
+            }
         }
-        let keys: Vec<&str> = items(rest.trim_start_matches(" for").trim())
-            .flat_map(|keys| keys.split(" or "))
-            .collect();
+        Some(true)
+    }
 
-        let is_named = |trial: &&Trial| rest.is_empty() || keys.contains(&&*format!("`{}`", trial.key));
-        let is_as_told = |trial: &Trial| trial.read.outcome.is_success() == can_read && trial.can_write() == can_write;
-        let mut clients = self.nodes(clients)?.into_iter();
-        Some(clients.all(|client| self.trials_of(client).filter(is_named).all(is_as_told)))
+    /// Iterates over the subject and the predicate of each sentence about what clients can do.
+    pub(super) fn accesses(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.text.split(". ").filter_map(|sentence| {
+            let (clients, predicate) = sentence.split_at(sentence.find(" can")?);
+            let predicate = predicate.trim().trim_end_matches('.');
+            let is_access = ABILITIES.iter().any(|(words, ..)| predicate.starts_with(words));
+            is_access.then_some((clients, predicate))
+        })
+    }
+
+    fn can_do(&self, client: NodeId, predicate: &str) -> Option<bool> {
+        let is_complete = !self.text.contains(" were tried.");
+        let clauses = predicate.replace(", but can", "; can").replace(", and can", "; can");
+        let mut covered = 0;
+        for clause in clauses.split("; ") {
+            let (words, can_read, can_write) = ABILITIES.iter().find(|(words, ..)| clause.starts_with(words))?;
+            let is_as_told =
+                |trial: &&Trial| trial.read.outcome.is_success() == *can_read && trial.can_write() == *can_write;
+            let alike = self.trials_of(client).filter(is_as_told);
+            let keys: Vec<String> = alike.map(|trial| format!("`{}`", trial.key)).collect();
+            covered += keys.len();
+
+            let is_true = match clause[words.len()..].trim_start_matches(" for").trim() {
+                "" | "other keys" => !keys.is_empty(),
+                all if all == format!("all {} keys", keys.len()) => true,
+                all if all == format!("any of the {} keys", keys.len()) => true,
+                list if is_complete => Listing::parse(list).is_exactly(&keys),
+                list => Listing::parse(list).named.iter().all(|key| keys.contains(key)),
+            };
+            if !is_true {
+                return Some(false);
+            }
+        }
+        Some(!is_complete || covered == self.trials_of(client).count())
     }
 }

@@ -1,12 +1,14 @@
 //! Reads each sentence with which an action ends, as a reader would, and compares it with the world.
 //!
 //! The audit shares no code with the explanations, and doesn't look at their facts. Each kind of sentence has a
-//! template with its check. A sentence without a template fails, so a new one can't go unchecked.
+//! template with its check. A sentence without a template fails, so a new one can't go unchecked. `omissions` checks
+//! what the sentences leave out.
 
 mod choices;
 mod evidence;
 mod faults;
 mod moves;
+mod omissions;
 mod past;
 mod reach;
 mod requests;
@@ -22,7 +24,7 @@ use kvs_process::process::NodeId;
 use kvs_sim::schedule::Schedule;
 
 use self::evidence::Evidence;
-use super::random_play::{after_rounds, open, play, stores};
+use super::random_play::{after_rounds, open, play, play_with_many_keys, stores};
 use crate::effort::effort;
 
 /// Some kinds of sentences only come up with more seeds.
@@ -85,6 +87,31 @@ fn items(list: &str) -> impl Iterator<Item = &str> {
     list.split(", ").flat_map(|part| part.split(" and "))
 }
 
+/// A list such as "a, b or c", which may end with a count such as "5 more keys".
+struct Listing {
+    named: Vec<String>,
+    counted: usize,
+}
+
+impl Listing {
+    fn parse(list: &str) -> Self {
+        let mut named: Vec<String> = items(list)
+            .flat_map(|item| item.split(" or "))
+            .map(String::from)
+            .collect();
+        let count = named.last().and_then(|last| last.split_once(" more ")?.0.parse().ok());
+        named.truncate(named.len() - usize::from(count.is_some()));
+        Self {
+            named,
+            counted: count.unwrap_or(0),
+        }
+    }
+
+    fn is_exactly(&self, all: &[String]) -> bool {
+        self.named.iter().all(|item| all.contains(item)) && self.named.len() + self.counted == all.len()
+    }
+}
+
 /// Returns the texts for the stars of a template, each as short as possible.
 fn parts<'a>(template: &str, text: &'a str) -> Option<Vec<&'a str>> {
     let Some((start, rest)) = template.split_once('*') else {
@@ -98,7 +125,7 @@ fn parts<'a>(template: &str, text: &'a str) -> Option<Vec<&'a str>> {
     })
 }
 
-/// Returns the false sentences at the end of a player's latest action.
+/// Returns the false sentences at the end of a player's latest action, and what they leave out.
 fn false_sentences(player: &Player, used: &mut BTreeSet<&'static str>) -> Vec<String> {
     let Some(lesson) = player.lesson() else {
         return Vec::new();
@@ -119,9 +146,13 @@ fn false_sentences(player: &Player, used: &mut BTreeSet<&'static str>) -> Vec<St
 
     let sentences = text.split_inclusive(". ").map(str::trim);
     let wrong = sentences.filter(|sentence| !audit.holds(sentence));
+    let mut faults: Vec<String> = wrong.map(|sentence| format!("FALSE: {sentence}")).collect();
+    faults.extend(audit.omissions().iter().map(|fact| format!("LEFT OUT: {fact}")));
+
     let schedule = Schedule::from_recording(player.recording());
-    wrong
-        .map(|sentence| format!("FALSE: {sentence}\nin: {text}\n{schedule}"))
+    faults
+        .iter()
+        .map(|fault| format!("{fault}\nin: {text}\n{schedule}"))
         .collect()
 }
 
@@ -159,10 +190,29 @@ fn each_sentence_after_an_action_is_true() {
 }
 
 #[test]
+fn an_ending_accounts_for_all_of_many_keys() {
+    let stores = ["local", "sharded", "replicated values=lww", "sharded-replicated"];
+    let mut wrong = Vec::new();
+    for store in stores.into_iter().chain(effort(None, Some("sharded-raft"))) {
+        for seed in 0..effort(2, 10) {
+            play_with_many_keys(store, seed, |player| {
+                wrong.extend(false_sentences(player, &mut BTreeSet::new()));
+            });
+        }
+    }
+
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
 fn known_runs_end_with_the_right_sentence() {
+    let mut wrong = Vec::new();
     for (sentence, player) in cases() {
         let text = player.narration().unwrap().to_string();
-
-        assert!(text.contains(sentence), "no “{sentence}” in: {text}");
+        if !text.contains(sentence) {
+            wrong.push(format!("no “{sentence}” in: {text}"));
+        }
     }
+
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }

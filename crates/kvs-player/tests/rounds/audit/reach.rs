@@ -25,6 +25,10 @@ pub(super) const TEMPLATES: &[Template] = &[
         let (client, mut servers) = (audit.asker?, audit.player.config().server_ids());
         Some(servers.all(|server| absence(audit.player.world(), client, server) == Some(Absence::BehindWall)))
     }),
+    ("* can't reach *, because a wall separates them.", |audit, parts| {
+        let (from, to) = (audit.ask_as(parts[0])?, audit.node(parts[1])?);
+        Some(audit.are_absent(parts[1], Absence::BehindWall)? && audit.gets_through_after_repair(from, to)?)
+    }),
     ("* can't reach *, because *.", |audit, parts| {
         let (from, to) = (audit.ask_as(parts[0])?, audit.node(parts[1])?);
         Some(parts[2].contains(parts[1]) && audit.clause_holds(parts[2]) && audit.gets_through_after_repair(from, to)?)
@@ -95,7 +99,14 @@ pub(super) const TEMPLATES: &[Template] = &[
             };
             parts[2].match_indices(" to ").any(is_told) && is_hopeless(&wait, server, state.world())
         };
-        Some(absence(audit.player.world(), client, server).is_none() && audit.stated_waits(server).any(is_it))
+        let config = audit.player.config();
+        let owners = audit.player.sim().servers_of_key(audit.request()?.op.key()?, config);
+        let has_key = owners
+            .iter()
+            .any(|owner| config.shard_index(*owner) == config.shard_index(server));
+        Some(
+            has_key && absence(audit.player.world(), client, server).is_none() && audit.stated_waits(server).any(is_it),
+        )
     }),
     ("The link with * is cut.", |audit, parts| {
         audit.are_absent(parts[0], Absence::LinkCut)
@@ -105,10 +116,10 @@ pub(super) const TEMPLATES: &[Template] = &[
     }),
     ("* is down.", |audit, parts| audit.are_absent(parts[0], Absence::Down)),
     ("* are down.", |audit, parts| audit.are_absent(parts[0], Absence::Down)),
-    ("* is beyond the wall.", |audit, parts| {
-        audit.are_absent(parts[0], Absence::BehindWall)
-    }),
-    ("* are beyond the wall.", |audit, parts| {
+    ("* is beyond the wall.", |audit, parts| audit.are_beyond_wall(parts[0])),
+    ("* are beyond the wall.", |audit, parts| audit.are_beyond_wall(parts[0])),
+    ("A wall separates * from *.", |audit, parts| {
+        audit.ask_as(parts[1])?;
         audit.are_absent(parts[0], Absence::BehindWall)
     }),
 ];
@@ -137,7 +148,7 @@ pub(super) fn is_count(words: &str, servers: &[NodeId], server: NodeId) -> bool 
 }
 
 /// Heals the network, restarts these nodes, and lets the store recover.
-fn repaired(runner: &Runner, nodes: &[NodeId]) -> Runner {
+pub(super) fn repaired(runner: &Runner, nodes: &[NodeId]) -> Runner {
     let mut runner = runner.clone();
     runner.act(Input::HealAll, &mut ()).unwrap();
     for node in nodes {
@@ -227,6 +238,20 @@ impl Audit<'_> {
                 && own.any(|failure| stays(failure) && (failure.op.is_write() || !is_about_writes))
         };
         Some(is_true && self.clause_holds(parts[2]) && self.gets_through_after_repair(client, server)?)
+    }
+
+    /// Checks that some servers are behind a wall from the place of the client that has asked. If the wall lets that
+    /// client through, its place is that of the server that has replied.
+    fn are_beyond_wall(&mut self, who: &str) -> Option<bool> {
+        if let Some(request) = self.request() {
+            let is_hidden = |server| absence(self.player.world(), request.client, server) == Some(Absence::BehindWall);
+            if self.player.config().server_ids().any(is_hidden) {
+                self.asker = Some(request.client);
+            } else if request.outcome.is_success() {
+                self.asker = request.replier();
+            }
+        }
+        self.are_absent(who, Absence::BehindWall)
     }
 
     /// Checks a list of names, or a count such as `4 servers`.

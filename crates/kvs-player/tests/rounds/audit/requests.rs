@@ -1,6 +1,7 @@
 //! The sentences about what a client gets, after how long, and by which way.
 
 use kvs_process::message::Message;
+use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
@@ -40,6 +41,15 @@ pub(super) const TEMPLATES: &[Template] = &[
     ("*'s delete is confirmed.", |audit, parts| {
         let request = audit.request_of(parts[0])?;
         Some(request.outcome.is_success() && matches!(request.op, KVSOperation::Delete(_)))
+    }),
+    ("*'s transfer is committed.", |audit, parts| {
+        let request = audit.request_of(parts[0])?;
+        let is_transfer = matches!(request.op, KVSOperation::Transaction(TransactionOp::Transfer { .. }));
+        Some(is_transfer && request.outcome.is_success())
+    }),
+    ("*'s transaction is committed.", |audit, parts| {
+        let request = audit.request_of(parts[0])?;
+        Some(request.op == KVSOperation::Transaction(TransactionOp::Commit) && request.outcome.is_success())
     }),
     ("* finds no value.", |audit, parts| {
         Some(audit.request_of(parts[0])?.found()?.is_empty())

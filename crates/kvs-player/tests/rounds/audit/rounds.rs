@@ -212,7 +212,8 @@ const CLAIMS: &[Claim] =
         }),
         ("* can't reach *, because *.", |it, parts| {
             let (from, to) = (it.audit.node(parts[0])?, it.audit.node(parts[1])?);
-            Some(parts[2].contains(parts[1]) && it.states().any(|world| absence(world, from, to).is_some()))
+            let is_about_it = parts[2].contains(parts[1]) || parts[2] == "a wall separates them";
+            Some(is_about_it && it.states().any(|world| absence(world, from, to).is_some()))
         }),
         ("* is down.", |it, parts| it.are_out(parts[0], Absence::Down)),
         ("* are down.", |it, parts| it.are_out(parts[0], Absence::Down)),
@@ -400,7 +401,10 @@ fn false_sentences(player: &Player, used: &mut BTreeSet<&'static str>) -> Vec<St
 
     let mut wrong = Vec::new();
     for round in &episode.rounds {
-        let headline = &round.caption.headline;
+        let lost = parts("*, but the message* lost.", &round.caption.headline);
+        let headline = &lost
+            .as_ref()
+            .map_or(round.caption.headline.clone(), |lost| format!("{}.", lost[0]));
         let text = format!("{headline} {}", round.caption.reason);
         let mut stretch = Stretch {
             audit: Audit {
@@ -421,6 +425,15 @@ fn false_sentences(player: &Player, used: &mut BTreeSet<&'static str>) -> Vec<St
             .flights
             .iter()
             .any(|flight| stretch.is_worded_by_store(headline, flight));
+        let mut outgoing = round
+            .flights
+            .iter()
+            .filter(|flight| flight.from != flight.to)
+            .peekable();
+        let are_all_lost = outgoing.peek().is_some() && outgoing.all(|flight| flight.loss.is_some());
+        if lost.is_some() != (is_stores && are_all_lost) {
+            claims.push("whether the messages arrive");
+        }
         let mut sentences = text.trim().split_inclusive(". ").map(str::trim);
         if is_stores || stretch.is_timers_action(headline) {
             stretch.subject = stretch.first_node(headline);

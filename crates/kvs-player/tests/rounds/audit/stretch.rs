@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use kvs_explain::Absence;
 use kvs_explain::rounds::{Flight, pill_of};
 use kvs_process::message::Message;
 use kvs_process::model::Key;
@@ -14,7 +15,7 @@ use kvs_sim::{Input, Links, Operation, Runner, Trace, TraceEvent};
 use super::past::Past;
 use super::values::values_on;
 use super::{Audit, items, parts, templates, values};
-use crate::rounds::facts::waits;
+use crate::rounds::facts::{absence, waits};
 
 /// Like a [`Template`](super::Template), but a sentence may make several claims.
 pub(super) type Claim = (&'static str, fn(&Stretch<'_>, &[&str]) -> Option<bool>);
@@ -66,6 +67,14 @@ pub(super) const CLAIMS: &[Claim] = &[
             matches!(event, TraceEvent::Lost { from, to, message, .. }
                 if (*from, *to) == ends && has_pill(message, parts[0]))
         }))
+    }),
+    ("A wall separates * from *.", |it, parts| {
+        let from = it.audit.node(parts[1])?;
+        let is_hidden = |node| {
+            it.states()
+                .any(|world| absence(world, from, node) == Some(Absence::BehindWall))
+        };
+        Some(it.audit.nodes(parts[0]).unwrap_or_default().into_iter().all(is_hidden))
     }),
     ("The network heals.", |it, _| Some(it.after().cuts().next().is_none())),
     ("It lets the messages of clients through.", |it, _| {
@@ -411,7 +420,7 @@ impl Stretch<'_> {
         let is_about_absence = [" down.", " beyond the wall."]
             .iter()
             .any(|end| sentence.ends_with(end) && !sentence.ends_with("steps down."));
-        if !sentence.starts_with("It ") && !is_about_absence {
+        if !sentence.starts_with("It ") && !sentence.starts_with("A wall separates ") && !is_about_absence {
             // The subject may follow a phrase such as "After 20 ms".
             let later = || self.first_node(sentence.split_once(", ")?.1);
             self.subject = self.first_node(sentence).or_else(later).or(self.subject);

@@ -1,12 +1,14 @@
 //! The sentences about the values on the replicas, and about writes that are missed or lost.
 
+use std::collections::BTreeSet;
+
 use kvs_process::model::{Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::world::World;
 use kvs_sim::{Input, Operation};
 
-use super::{Audit, Template, items, parts};
+use super::{Audit, Listing, Template, items, parts};
 use crate::rounds::facts::absence;
 
 pub(super) const TEMPLATES: &[Template] = &[
@@ -51,12 +53,20 @@ pub(super) const TEMPLATES: &[Template] = &[
     (
         "* crashed, and no server has * in memory or on disk.",
         |audit, parts| {
-            let mut writes = parts[1].split(" or ").map(|name| audit.confirmed(name));
-            let earliest = writes.clone().map(|write| Some(write?.called)).min()??;
-            let is_gone = |write: Option<&Operation>| write.is_some_and(|write| audit.holders(write).is_empty());
-            Some(writes.all(is_gone) && audit.have_crashed(parts[0], earliest)?)
+            let lost = audit.are_gone(parts[1])?;
+            audit.have_crashed(parts[0], lost.iter().map(|write| write.called).min()?)
         },
     ),
+    (
+        "* were confirmed, but each has lost against a concurrent write.",
+        |audit, parts| Some(audit.are_gone(parts[0])?.len() > 1),
+    ),
+    ("Replicas also disagree on *.", |audit, parts| {
+        let keys = audit.operations().filter_map(|operation| operation.op().key());
+        let keys: BTreeSet<&Key> = keys.filter(|key| Some(*key) != audit.key()).collect();
+        let disputed = keys.iter().filter(|key| audit.distinct_values(key.as_str()).len() > 1);
+        Some(Listing::parse(parts[0]).is_exactly(&disputed.map(|key| format!("`{key}`")).collect::<Vec<_>>()))
+    }),
     ("* crashed after the last write.", |audit, parts| {
         let key = audit.key()?;
         audit.have_crashed(
@@ -180,7 +190,7 @@ fn unquote(list: &str) -> Vec<String> {
 
 impl<'a> Audit<'a> {
     /// Iterates over the operations that have been called by now.
-    fn operations(&self) -> impl DoubleEndedIterator<Item = &'a Operation> + use<'a> {
+    pub(super) fn operations(&self) -> impl DoubleEndedIterator<Item = &'a Operation> + use<'a> {
         let now = self.player.now();
         let all = self.player.history().numbered().map(|(_, operation)| operation);
         all.filter(move |operation| operation.called <= now)
@@ -204,6 +214,31 @@ impl<'a> Audit<'a> {
         };
         let is_it = |write: &&Operation| Some(write.client()) == self.node(client) && is_write_of(write, key, value);
         self.operations().filter(is_it).rfind(|write| write.is_answered())
+    }
+
+    /// Checks that no running replica has the confirmed writes in a list. Returns those that the list may stand for.
+    fn are_gone(&self, list: &str) -> Option<Vec<&'a Operation>> {
+        // A replica that has restarted without any data doesn't have a delete.
+        let is_gone = |write: &&Operation| match value_of(write) {
+            Some(_) => self.holders(write).is_empty(),
+            None => self
+                .replicas(write.op().key().unwrap())
+                .iter()
+                .any(|(_, values)| !values.is_empty()),
+        };
+        let Listing { named, counted } = Listing::parse(list);
+        let lost = named
+            .iter()
+            .map(|name| self.confirmed(name).filter(is_gone))
+            .collect::<Option<Vec<_>>>()?;
+        if counted == 0 {
+            return Some(lost);
+        }
+        let confirmed = self
+            .operations()
+            .filter(|write| write.op().is_write() && write.is_answered());
+        let all: Vec<&Operation> = confirmed.filter(is_gone).collect();
+        (lost.len() + counted <= all.len()).then_some(all)
     }
 
     /// Returns the running replicas of a key with their values.
@@ -291,15 +326,20 @@ impl<'a> Audit<'a> {
         let text = text.replace(", and ", "; ").replace("value, ", "value; ");
         let text = text.replace("`, ", "`; ").replace("`; `", "`, `");
         self.asker = None;
+        let mut listed = 0;
         for holding in text.split("; ") {
+            if let Some(count) = holding.strip_suffix(" more replicas differ from these") {
+                return Some(listed + count.parse::<usize>().ok()? == replicas.len());
+            }
             let (names, values) = holding.split_once(" has ").or(holding.split_once(" have "))?;
             let named = self.nodes(names)?;
             self.asker.get_or_insert(named[0]);
+            listed += named.len();
             let have_them = replicas.iter().filter(|(_, own)| *own == unquote(values));
             if !have_them.map(|(server, _)| *server).eq(named) {
                 return Some(false);
             }
         }
-        Some(true)
+        Some(listed == replicas.len())
     }
 }

@@ -18,6 +18,16 @@ use crate::world::World;
 
 /// Whether a server has this value, or will have it once it restarts or receives a message that is in flight.
 pub fn has_copy(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
+    has_copy_with(run, key, value, |node| will_recover(run.world, node, key, value))
+}
+
+/// Like [`has_copy`], but asks `will_recover` whether a server that is down has the value on its disk.
+pub(super) fn has_copy_with(
+    run: &CheckedRun<'_>,
+    key: &Key,
+    value: &Value,
+    will_recover: impl Fn(NodeId) -> bool,
+) -> bool {
     let CheckedRun { world, config, .. } = run;
     let is_on_server = config.server_ids().any(|node| {
         let Some(server) = world.node(node).as_server() else {
@@ -26,7 +36,7 @@ pub fn has_copy(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
         if world.is_up(node) {
             server_has(server, key, value)
         } else {
-            config.protocol.recovers_values(config) && will_recover(world, node, key, value)
+            config.protocol.recovers_values(config) && will_recover(node)
         }
     });
     is_on_server
@@ -72,7 +82,7 @@ pub(super) fn is_known_as_replaced(run: &CheckedRun<'_>, key: &Key, value: &Valu
 
 /// Whether a server has this value in its storage, among the keys that it is handing over, or in a log entry that it
 /// has yet to execute. A server that doesn't expose its values is assumed to have it.
-fn server_has(server: &Server, key: &Key, value: &Value) -> bool {
+pub(super) fn server_has(server: &Server, key: &Key, value: &Value) -> bool {
     if storage_has(server.storage(), key, value) || server.hides_values() {
         return true;
     }
@@ -117,11 +127,14 @@ fn storage_has(storage: StorageRef<'_>, key: &Key, value: &Value) -> bool {
     storage.entry(key).values.contains(value)
 }
 
-/// Whether a server that is down will have this value after a restart. Boots a copy of the server to find out.
+/// Whether a server that is down will have this value after a restart.
 fn will_recover(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
-    let Some(mut server) = world.node(node).as_server().cloned() else {
-        return false;
-    };
+    rebooted(world, node).is_some_and(|server| server_has(&server, key, value))
+}
+
+/// Boots a copy of a server that is down.
+pub(super) fn rebooted(world: &World, node: NodeId) -> Option<Server> {
+    let mut server = world.node(node).as_server()?.clone();
     let host = Host {
         me: node,
         incarnation: 0,
@@ -131,7 +144,7 @@ fn will_recover(world: &World, node: NodeId, key: &Key, value: &Value) -> bool {
         choices: &mut Odometer::default(),
     };
     server.step(Event::Boot, host);
-    server_has(&server, key, value)
+    Some(server)
 }
 
 fn message_carries(config: &ClusterConfig, message: &Message, key: &Key, value: &Value) -> bool {

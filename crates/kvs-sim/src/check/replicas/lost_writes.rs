@@ -11,7 +11,7 @@ use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 
 use kvs_process::data::SortedSet;
-use kvs_process::model::{KVSOperation, Key, Outcome, Value, Write};
+use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::store::ConflictResolution;
 use kvs_process::time::Time;
 
@@ -52,57 +52,10 @@ pub fn is_write_lost(run: &CheckedRun<'_>, index: usize) -> bool {
     })
 }
 
-/// Whether the put with this index was acknowledged, and is gone along with all puts that may have replaced it. That
-/// proves a loss even if concurrent puts leave open which of them should have stayed.
-pub(super) fn is_key_lost(run: &CheckedRun<'_>, index: usize) -> bool {
-    let Some(key) = run.operations()[index].op().written() else {
-        return false;
-    };
-    let is_gone = |write: &usize| match run.operations()[*write].op() {
-        KVSOperation::Put(_, value) | KVSOperation::PutIf(_, value, _) => !has_copy(run, key, value),
-        _ => false,
-    };
-    is_acknowledged(run, index) && run.writes_of(key).iter().rev().all(is_gone)
-}
-
-/// Whether the put with this index was acknowledged, and a crash has erased its last copy. Its value must be among the
-/// `endangered` ones, which proves that no earlier write had won against it.
-pub(super) fn is_erased(run: &CheckedRun<'_>, index: usize, endangered: &[Write]) -> bool {
-    let put = &run.operations()[index];
-    let Some(write) = endangered
-        .iter()
-        .find(|write| Write::from_op(put.op(), &write.key).as_ref() == Some(write))
-    else {
-        return false;
-    };
-    let Write {
-        key,
-        value: Some(value),
-    } = write
-    else {
-        return false;
-    };
-
-    // Siblings are only replaced by a client that has seen them.
-    let keeps_siblings = run.config.conflict_resolution() == Some(ConflictResolution::Siblings);
-    let replaces = |later: usize| {
-        let operation = &run.operations()[later];
-        !keeps_siblings
-            || values_known_before(
-                run,
-                WriteOperation {
-                    index: later,
-                    operation,
-                    key,
-                },
-            )
-            .contains(value)
-    };
-    let is_replaced = run
-        .writes_of(key)
-        .into_iter()
-        .any(|later| later > index && replaces(later));
-    is_acknowledged(run, index) && !is_replaced && !has_copy(run, key, value)
+/// Whether the delete with this index was acknowledged and is gone. It must be the newest write of its key.
+pub(super) fn is_delete_lost(run: &CheckedRun<'_>, index: usize, key: &Key) -> bool {
+    let operation = &run.operations()[index];
+    find_lost_delete(run, &[WriteOperation { index, operation, key }], Time::ZERO).is_some()
 }
 
 fn find_lost_put(run: &CheckedRun<'_>, newest: &[WriteOperation<'_>], excused_until: Time) -> Option<Proof> {
@@ -280,10 +233,10 @@ fn values_put<'a>(operation: &'a Operation, key: &Key) -> impl Iterator<Item = &
         .map(|(_, value)| value)
 }
 
-fn is_acknowledged(run: &CheckedRun<'_>, index: usize) -> bool {
+pub(super) fn is_acknowledged(run: &CheckedRun<'_>, index: usize) -> bool {
     run.ended(index).is_some_and(|ended| ended.outcome.is_success())
 }
 
-fn is_refused_by_now(run: &CheckedRun<'_>, index: usize) -> bool {
+pub(super) fn is_refused_by_now(run: &CheckedRun<'_>, index: usize) -> bool {
     run.ended(index).is_some_and(|ended| ended.outcome.is_refused())
 }

@@ -5,31 +5,31 @@
 //! - [`compare`] finds replicas whose data differs.
 //! - [`lost_writes`] works out from the history which writes must still exist, and [`copies`] searches the cluster for
 //!   them.
+//! - [`all_losses`] lists every lost write, for an explanation.
 //! - [`timing`] says how long servers may take to catch up.
 
+mod all_losses;
 mod compare;
 mod copies;
 mod lost_writes;
 mod timing;
 
-use alloc::vec::Vec;
-
 use kvs_check::{Undecided, Verdict};
-use kvs_process::model::{KVSOperation, Key, Value, Write};
+use kvs_process::model::{Key, Value};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::Names;
 use kvs_process::time::Time;
 
+pub use self::all_losses::all_lost_writes;
 use self::compare::{ReplicaDifference, find_difference, holds_back_values};
 pub use self::compare::{count_distinct_states, replica_groups};
 pub use self::copies::has_copy;
+use self::lost_writes::find_lost_write;
 pub use self::lost_writes::is_write_lost;
-use self::lost_writes::{find_lost_write, is_erased, is_key_lost};
 pub use self::timing::{catching_up_time, settling_time};
 use self::timing::{may_be_converging, may_lag};
 use super::run::is_running;
 use super::{CheckedRun, Proof};
-use crate::Operation;
 use crate::world::World;
 
 const HIDDEN_VALUES: Undecided = Undecided::NotYet("the servers don't show their values");
@@ -89,31 +89,6 @@ pub(super) fn durability(run: &CheckedRun<'_>, excused_until: Time, keys_max: us
         return Verdict::Undecided(Undecided::NotYet("some servers may have to catch up"));
     }
     find_lost_write(run, excused_until, keys_max).map_or(Verdict::Holds, Verdict::Broken)
-}
-
-/// Returns the recent confirmed puts that are lost and whose key `is_relevant`, the latest first. `endangered` has the
-/// values that a server is known to have had when it crashed.
-///
-/// Unlike the check of durability, this also judges a store without replicas while one of its servers is down.
-pub fn lost_puts<'a>(
-    run: &CheckedRun<'a>,
-    is_relevant: &dyn Fn(&Key) -> bool,
-    endangered: &[Write],
-) -> Vec<&'a Operation> {
-    /// A caption asks again in every frame, and each candidate is compared with the whole history.
-    const OPERATIONS_MAX: usize = 30;
-
-    let config = run.config;
-    let may_be_in_logs = config.acts_as_one_copy() && config.sites() > 1 && may_lag(run);
-    if may_be_in_logs || config.values.evicts() || config.has_transactions() {
-        return Vec::new();
-    }
-    let recent = run.operations().iter().enumerate().rev().take(OPERATIONS_MAX);
-    let lost = recent.filter(|(index, operation)| {
-        matches!(operation.op(), KVSOperation::Put(key, _) | KVSOperation::PutIf(key, ..) if is_relevant(key))
-            && (is_write_lost(run, *index) || is_key_lost(run, *index) || is_erased(run, *index, endangered))
-    });
-    lost.map(|(_, put)| put).collect()
 }
 
 /// Whether there is nothing left to wait for: all servers run and have equal data, which includes every acknowledged
