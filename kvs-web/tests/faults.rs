@@ -6,6 +6,8 @@ mod reader;
 use kvs_explain::lesson::Ending;
 use kvs_player::Command;
 use kvs_sim::Input;
+use kvs_sim::check::Judge;
+use kvs_web::model::work::{CheckResults, Summary, Verdicts};
 
 use self::reader::Reader;
 
@@ -305,4 +307,42 @@ fn an_undone_fault_is_no_longer_narrated() {
 
     let ending = reader.run.player.followed().map(|followed| followed.ending);
     assert!(!matches!(ending, Some(Ending::Fault(_))), "the crash is still followed");
+}
+
+#[test]
+fn the_side_of_the_client_that_asks_is_never_beyond_the_wall() {
+    let reader = Reader::open(include_str!("faults/wrong_side_of_the_wall.txt").trim());
+    let player = &reader.run.player;
+    let asker = player.history().latest(player.now()).next().unwrap().client();
+
+    let caption = reader.caption();
+
+    let mut sentences = caption
+        .split('.')
+        .filter(|sentence| sentence.contains("beyond the wall"));
+    let words = sentences.next().expect(&caption).split([' ', ',']);
+    for server in words.filter_map(|word| player.names().node(word)) {
+        assert!(player.world().is_cut(asker, server), "{caption}");
+    }
+}
+
+#[test]
+fn a_message_that_a_wall_stops_is_called_lost_in_the_headline() {
+    let narration = last_narration("replicated", &["Alice: put cart=tea"]);
+
+    assert_contains(&narration, ", but the message is lost. Tokyo is beyond the wall.");
+}
+
+#[test]
+fn the_verdict_is_no_good_news_beside_a_lost_write() {
+    let mut reader = Reader::open("replicated");
+    reader.watch("crash Lima");
+    let narration = reader.watch("crash Berlin");
+
+    let player = &reader.run.player;
+    let results = CheckResults::check_if_short(player, &mut Judge::new(player.config())).unwrap();
+    let summary = Summary::new(Some(&Verdicts::new(player, results)), player);
+
+    assert_contains(&narration, "A confirmed write is lost.");
+    assert_eq!(summary, Summary::Neutral("A confirmed write is lost.".into()));
 }

@@ -3,8 +3,8 @@
 //! A comparison uses this for its two sides, and the zoo for a store before and after a part is swapped.
 
 use kvs_draw::figure::format_duration;
-use kvs_explain::lesson::{Consequence, Ending, Lesson};
-use kvs_process::model::{KVSResponse, Outcome, Value};
+use kvs_explain::lesson::{Consequence, Ending, FaultEnding, Lesson};
+use kvs_process::model::{KVSResponse, Key, Outcome, Value};
 use kvs_process::store::{Catalog, ClusterConfig};
 use kvs_process::time::Span;
 use kvs_sim::words::list;
@@ -19,28 +19,43 @@ const SLOWER_PERCENT_MIN: u64 = 120;
 pub struct Price {
     /// A request's response, and how long its client has waited for it.
     reply: Option<(KVSResponse, Span)>,
-    effect: Option<Effect>,
+    /// The gravest comes first.
+    effects: Vec<Effect>,
 }
 
-/// The most important thing that has happened, apart from a reply.
+/// Something that has happened, apart from a reply.
 #[derive(Clone, Debug, PartialEq, Eq)]
 enum Effect {
     /// A read has missed a confirmed write.
     StaleRead,
     /// A confirmed write is gone.
     LostWrite,
+    /// Several confirmed writes are gone.
+    LostWrites,
     /// A write has taken effect after its client has given up.
     LateWrite,
     /// The replicas have different values.
     Disagreement,
-    /// The replicas have merged their writes into these values.
-    Merged(Vec<Value>),
+    /// The replicas have merged the writes of this key into these values.
+    Merged(Key, Vec<Value>),
     /// The client can't tell what has become of its request.
     NoAnswer,
+    /// After a fault, no request would get a reply.
+    Outage(Scope),
     /// After a fault, some requests would get no reply.
-    Outage,
+    PartialOutage,
+    /// After a fault, a client's next write would time out, and only the one after it would succeed.
+    Failover,
     /// After a fault, all requests still get a reply.
-    Nothing,
+    Nothing(Scope),
+}
+
+/// The requests that an [`Effect`] is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Scope {
+    AllKeys,
+    /// A shard has no key in use, and may fare differently.
+    KeysInUse,
 }
 
 impl Price {
@@ -50,27 +65,35 @@ impl Price {
         if let Ending::Request(request) = lesson.ending
             && let Some(Outcome::Ok(response)) = request.reply().map(|reply| &reply.outcome)
         {
+            // The version of a write means nothing in the other store.
+            let response = match response {
+                KVSResponse::PutAt(_) => &KVSResponse::PutOk,
+                other => other,
+            };
             reply = request.latency().map(|latency| (response.clone(), latency));
         }
 
-        let effect = match (lesson.consequences.first(), lesson.ending) {
-            (Some(Consequence::StaleRead { .. } | Consequence::NonMonotonicRead { .. }), _) => Some(Effect::StaleRead),
-            (Some(Consequence::LostWrites { .. } | Consequence::LostConflict(_)), _) => Some(Effect::LostWrite),
-            (Some(Consequence::Disagreement { .. }), _) => Some(Effect::Disagreement),
-            (Some(Consequence::LateWrite { .. }), _) => Some(Effect::LateWrite),
-            // The response to a read already has the merged values.
-            (Some(Consequence::Agreement { .. }), Ending::Request(request)) if !request.op.is_write() => None,
-            (Some(Consequence::Agreement { values, .. }), _) => Some(Effect::Merged(values.clone())),
-            (None | Some(Consequence::Resolution { .. }), Ending::Request(_)) => {
-                reply.is_none().then_some(Effect::NoAnswer)
+        let merged = Effect::of_agreement(lesson);
+        let mut effects = Vec::from_iter(Effect::of_trouble(&lesson.consequences));
+        match lesson.ending {
+            Ending::Request(_) => effects.extend(reply.is_none().then_some(Effect::NoAnswer)),
+            Ending::Fault(fault) => {
+                // That requests succeed is only news if nothing else is.
+                let has_news = !effects.is_empty() || merged.is_some();
+                let service = Effect::of_trials(fault);
+                effects.extend(service.filter(|effect| !has_news || !matches!(effect, Effect::Nothing(_))));
             }
-            (None, Ending::Fault(fault)) if fault.blocks_requests() => Some(Effect::Outage),
-            (None, Ending::Fault(fault)) if !fault.access.is_empty() => Some(Effect::Nothing),
-            (_, Ending::Fault(_) | Ending::Open) => None,
-        };
+            Ending::Open => {}
+        }
+        effects.extend(merged);
+
         // Nobody cares how fast a wrong answer was.
-        let reply = reply.filter(|_| !matches!(effect, Some(Effect::StaleRead | Effect::LostWrite)));
-        (reply.is_some() || effect.is_some()).then_some(Self { reply, effect })
+        let is_wrong = matches!(
+            effects.first(),
+            Some(Effect::StaleRead | Effect::LostWrite | Effect::LostWrites)
+        );
+        let reply = reply.filter(|_| !is_wrong);
+        (reply.is_some() || !effects.is_empty()).then_some(Self { reply, effects })
     }
 
     /// Returns a headline that contrasts the prices of two stores with these titles.
@@ -78,7 +101,7 @@ impl Price {
         let alike = |price: String| format!("With {first_title} as with {second_title}: {price}.");
         match (&first.reply, &second.reply) {
             (Some((response, one)), Some((other_response, other)))
-                if first.effect == second.effect
+                if first.effects == second.effects
                     && mean_the_same(response, other_response)
                     && are_similar(*one, *other) =>
             {
@@ -99,26 +122,77 @@ impl Price {
         if let Some((response, time)) = &self.reply {
             parts.push(format!("{} after {}", response.quoted(), time_words(*time)));
         }
-        parts.extend(self.effect.as_ref().map(Effect::words));
+        parts.extend(self.effects.iter().map(Effect::words));
         parts.join("; ")
     }
 }
 
 impl Effect {
+    /// Returns the gravest trouble that clients can't see.
+    fn of_trouble(consequences: &[Consequence]) -> Option<Self> {
+        if let [Consequence::LostWrites { .. }, Consequence::Discarded(_), ..] = consequences {
+            return Some(Self::LostWrites);
+        }
+        Some(match consequences.first()? {
+            Consequence::LostWrites { lost, .. } if lost.len() > 1 => Self::LostWrites,
+            Consequence::Discarded(conflicts) if conflicts.len() > 1 => Self::LostWrites,
+            Consequence::LostWrites { .. } | Consequence::Discarded(_) | Consequence::LostConflict(_) => {
+                Self::LostWrite
+            }
+            Consequence::StaleRead { .. } | Consequence::NonMonotonicRead { .. } => Self::StaleRead,
+            Consequence::Disagreement { .. } => Self::Disagreement,
+            Consequence::LateWrite { .. } => Self::LateWrite,
+            Consequence::Agreement { .. } | Consequence::Resolution { .. } => return None,
+        })
+    }
+
+    fn of_agreement(lesson: &Lesson<'_>) -> Option<Self> {
+        match (lesson.consequences.last()?, lesson.ending) {
+            // The response to a read already has the merged values.
+            (_, Ending::Request(request)) if !request.op.is_write() => None,
+            (Consequence::Agreement { key, values, .. }, _) => Some(Self::Merged(key.clone(), values.clone())),
+            _ => None,
+        }
+    }
+
+    /// Sums up what clients can do after a fault. Returns `None` if too little is known.
+    fn of_trials(fault: &FaultEnding) -> Option<Self> {
+        let scope = if fault.has_unused_shard {
+            Scope::KeysInUse
+        } else {
+            Scope::AllKeys
+        };
+        let is_complete = fault.untried.is_empty() && !fault.access.is_empty();
+        if is_complete && fault.access.iter().all(|access| !access.can_read && !access.can_write) {
+            Some(Self::Outage(scope))
+        } else if fault.blocks_requests() {
+            Some(Self::PartialOutage)
+        } else if fault.access.iter().any(|access| access.must_fail_over) {
+            Some(Self::Failover)
+        } else {
+            is_complete.then_some(Self::Nothing(scope))
+        }
+    }
+
     fn words(&self) -> String {
         match self {
             Self::StaleRead => "a stale read".into(),
             Self::LostWrite => "a confirmed write is lost".into(),
+            Self::LostWrites => "confirmed writes are lost".into(),
             Self::LateWrite => "a write without a reply has taken effect".into(),
             Self::Disagreement => "the replicas disagree".into(),
-            Self::Merged(values) if values.is_empty() => "the key is deleted on all replicas".into(),
-            Self::Merged(values) => {
+            Self::Merged(key, values) if values.is_empty() => format!("`{key}` is deleted on all replicas"),
+            Self::Merged(key, values) => {
                 let quoted = values.iter().map(|value| format!("`{value}`"));
-                format!("all replicas have {}", list(quoted.collect()))
+                format!("all replicas have {} for `{key}`", list(quoted.collect()))
             }
             Self::NoAnswer => "no answer".into(),
-            Self::Outage => "some requests fail".into(),
-            Self::Nothing => "requests still succeed".into(),
+            Self::Outage(Scope::AllKeys) => "all requests fail".into(),
+            Self::Outage(Scope::KeysInUse) => "all requests for the keys in use fail".into(),
+            Self::PartialOutage => "some requests fail".into(),
+            Self::Failover => "a client's next write times out".into(),
+            Self::Nothing(Scope::AllKeys) => "requests still succeed".into(),
+            Self::Nothing(Scope::KeysInUse) => "requests for the keys in use still succeed".into(),
         }
     }
 }

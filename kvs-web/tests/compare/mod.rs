@@ -2,6 +2,7 @@
 
 mod actions;
 mod differences;
+mod headlines;
 mod independence;
 mod setup;
 

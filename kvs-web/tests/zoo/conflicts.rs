@@ -66,9 +66,11 @@ fn a_later_timestamp_wins_whether_it_is_of_the_put_or_of_the_delete() {
     let put_is_later = after_healing(&mut partitioned("lww"), DELETE, PUT);
     let delete_is_later = after_healing(&mut partitioned("lww"), PUT, DELETE);
 
-    let expected = "The replicas agree that `x` is `1`. Bob's delete of `x` was confirmed, but a write with a later";
+    let expected = "A confirmed write is lost. Bob's delete of `x` was confirmed, but a write with a later timestamp \
+                    has won. The replicas agree that `x` is `1`.";
     assert!(put_is_later.starts_with(expected), "{put_is_later}");
-    let expected = "The replicas agree that `x` is deleted. Alice's `x = 1` was confirmed, but Bob's delete has won";
+    let expected = "A confirmed write is lost. Alice's `x = 1` was confirmed, but Bob's delete has won with a later \
+                    timestamp. The replicas agree that `x` is deleted.";
     assert!(delete_is_later.starts_with(expected), "{delete_is_later}");
 }
 

@@ -261,6 +261,13 @@ fn check(consequence: &Consequence, page: &Page, case: &str) -> usize {
             }
             1
         }
+        Consequence::Discarded(conflicts) => {
+            for conflict in conflicts {
+                let lost = conflict.loser().unwrap();
+                assert!(was_confirmed(lost, page) && !comes_back(lost, page), "{case}");
+            }
+            1
+        }
         Consequence::LostConflict(lost) => {
             assert!(was_confirmed(lost, page) && !comes_back(lost, page), "{case}");
             1

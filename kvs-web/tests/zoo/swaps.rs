@@ -31,10 +31,10 @@ fn healed_replicas_merge_the_writes_by_the_rule_of_the_chosen_value_type() {
 
         page.act(Input::HealAll);
 
-        assert_eq!(
-            page.run.caption().headline,
-            format!("The replicas agree that {merged}.")
-        );
+        let text = page.run.player.narration().unwrap().to_string();
+        assert!(text.contains(&format!("The replicas agree that {merged}.")), "{text}");
+        let discards = parts.contains(&"LastWriteWins");
+        assert_eq!(text.starts_with("A confirmed write is lost."), discards, "{text}");
         assert_eq!(page.run.player.anomaly(), None, "{parts:?}");
     }
 }
@@ -60,7 +60,8 @@ fn a_swap_says_which_values_each_type_keeps_and_why() {
     let caption = page.run.caption();
     assert_eq!(
         caption.headline,
-        "LastWriteWins: all replicas have `eggs`. Siblings: all replicas have `eggs` and `milk`."
+        "LastWriteWins: a confirmed write is lost; all replicas have `eggs` for `cart`. \
+         Siblings: all replicas have `eggs` and `milk` for `cart`."
     );
     assert!(
         caption

@@ -15,7 +15,8 @@ pub enum Summary {
     Checking,
     /// The store has broken a guarantee that it claims.
     Broken(String),
-    /// The guarantees are neither broken nor known to hold: they are void, undecided, or checked only in part.
+    /// The guarantees are neither broken nor known to hold: they are void, undecided, or checked only in part. Or
+    /// they hold, and a write is lost all the same.
     Neutral(String),
     /// The whole run has been checked, and keeps the store's guarantees.
     Holds(&'static str),
@@ -35,6 +36,8 @@ impl Summary {
             Self::Neutral(format!("Checked only up to {} s.", limit.seconds))
         } else if let Some(voided) = describe_voided(results, player) {
             Self::Neutral(sentence(&voided))
+        } else if player.tells_of_loss() {
+            Self::Neutral("A confirmed write is lost.".into())
         } else if player.latest_anomaly().is_some_and(|anomaly| anomaly.at > verdicts.at) {
             Self::Checking
         } else if is_linearizable(results) {
