@@ -9,8 +9,8 @@ use kvs_player::{Following, Player};
 use kvs_process::store::Figure;
 use kvs_process::time::Time;
 
-use super::{Pane, Playthrough};
-use crate::scene::Scene;
+use super::{Pane, PassageState, Playthrough};
+use crate::scene::{PassageText, Scene};
 
 impl Playthrough {
     /// Returns how the author's passages are followed.
@@ -34,8 +34,19 @@ impl Playthrough {
         }
     }
 
-    /// Whether the caption of a round takes the place of the author's words. It doesn't if the author has hidden all
-    /// that the round is about, or if the task is done.
+    /// Whether the rounds are those that the author's words are about, so that their captions go below hers. They
+    /// aren't once the reader has acted, or while the solution of a task plays.
+    pub fn keeps_authors_words(&self) -> bool {
+        let has_words = match self.current_passage().text {
+            PassageText::None => false,
+            PassageText::Task(_) => self.state != PassageState::Playing,
+            PassageText::Say(_) | PassageText::Ask(_) => true,
+        };
+        self.scene.header.shows_path && has_words && !self.has_acted
+    }
+
+    /// Whether the caption of the current round is shown. It isn't if the author has hidden all that the round is
+    /// about, or if the task is done.
     pub fn tells_round(&self, player: &Player) -> bool {
         let hidden = &self.scene.header.hidden;
         let is_hidden = |flight: &Flight| {

@@ -28,12 +28,23 @@ impl SceneWords {
         if let Some(hint) = playthrough.shown_hint(player) {
             return words.with_feedback(Mood::Hint, "Hint", &hint);
         }
-        if playthrough.tells_round(player) {
+        if playthrough.tells_round(player) && playthrough.keeps_authors_words() {
+            words.add_round(player);
+        } else if playthrough.tells_round(player) {
             words.tell_round(player);
         } else if scene.header.shows_path && words.note.is_empty() && player.round().is_none() {
             words.note = player.narration().map(|ending| ending.to_string()).unwrap_or_default();
         }
         words
+    }
+
+    /// Puts the caption of the current round below the author's words, unless they have no room or quote it already.
+    fn add_round(&mut self, player: &Player) {
+        let Some(narration) = player.narration() else { return };
+        let is_quoted = self.headline == narration.headline || self.reason.contains(&narration.headline);
+        if self.note.is_empty() && !is_quoted {
+            self.note = format!("{} {}", narration.headline, narration.about(&[Topic::Cause]));
+        }
     }
 
     /// Lets the caption of the current round take the place of the author's words. The label keeps their headline, or
