@@ -9,6 +9,8 @@ import { FileElsewhere, startOfTag } from "../package/tag-start.js";
 
 /** An error message quotes at most this many characters of a tag, which may contain a whole schedule. */
 const QUOTED_TAG_LENGTH = 200;
+/** Matches a page of Docusaurus, Gatsby or Next.js. React would find a poster that it doesn't know, and start over. */
+const HYDRATED_PAGE = /<div id="?(__docusaurus|___gatsby)\b|<script [^>]*\/_next\/static\//;
 
 const [folder, ...others] = process.argv.slice(2);
 if (!folder || others.length > 0 || !existsSync(folder)) {
@@ -29,13 +31,23 @@ console.log(`tags played: ${counts.played}${counts.unplayed > 0 ? `; tags not pl
 function addStills(page) {
   const html = readFileSync(join(folder, page), "utf8");
   if (!/<k[vs]/i.test(html)) return;
+  if (HYDRATED_PAGE.test(html)) {
+    fail(`${page}: React renders this page, and would remove the posters. Use \`kvs\` blocks, which bring their own.`);
+  }
 
   let withStills = "";
   let copiedUpTo = 0;
   for (const tag of findTags(html)) {
     const poster = play(page, tag);
     const hasPicture = /<(img|picture|svg)\b/i.test(tag.content);
-    withStills += html.slice(copiedUpTo, tag.contentStart) + (hasPicture ? "" : poster);
+    if (hasPicture || poster === "") continue;
+
+    // A poster can't be in a paragraph: it would end that, and with it the element. So the paragraph ends earlier.
+    if (tag.isInParagraph && html.startsWith("</p>", tag.contentStart)) {
+      fail(`${page}:${tag.line}: Markdown has ended this tag before its caption: put the tag into a <div>`);
+    }
+    const paragraphEnd = tag.isInParagraph ? "</p>" : "";
+    withStills += html.slice(copiedUpTo, tag.contentStart - tag.text.length) + paragraphEnd + tag.text + poster;
     copiedUpTo = tag.contentStart;
   }
   withStills += html.slice(copiedUpTo);

@@ -19,6 +19,7 @@ import { offerReloadIfOutdated } from "./release.js";
 import { hasStatement, hasWorkbench, sceneName } from "./schedule.js";
 import { holdHeight, isNewVisit } from "./scroll-anchor.js";
 import { isInSight, unwatchSight, watchSight } from "./sight.js";
+import { adoptStrayCaption } from "./stray-caption.js";
 import { ThemeFollower } from "./theme.js";
 import { allowTranslation } from "./translation.js";
 
@@ -112,6 +113,9 @@ export class KvsZoo extends HTMLElement {
 
   connectedCallback() {
     if (!this.shadowRoot) {
+      adoptStrayCaption(this);
+      // The browser doesn't report the attributes that the constructor has set.
+      this.toggleAttribute("data-scene", isScene(this));
       this.#createShadowDom();
       this.#showPlaceholder();
     }

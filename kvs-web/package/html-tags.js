@@ -10,6 +10,7 @@ import { contentError } from "./tag-errors.js";
  * @property {string} text The opening tag as it is written.
  * @property {number} contentStart The offset behind the opening tag.
  * @property {string} content The HTML between the opening tag and the end of the element.
+ * @property {boolean} isInParagraph Whether it is within a `<p>`, where Markdown puts a tag that shares its line.
  * @property {string} [mistake] Why a browser wouldn't get the element that its author has meant.
  */
 
@@ -53,11 +54,21 @@ export function findTags(html) {
       text: html.slice(startTag.startOffset, startTag.endOffset),
       contentStart: startTag.endOffset,
       content,
+      isInParagraph: isInParagraph(node),
       mistake:
         MISTAKES.get(error?.code ?? "") ?? misspelling ?? contentError(Object.keys(attributes), content)?.message,
     });
   }
   return tags.sort((left, right) => left.contentStart - right.contentStart);
+}
+
+/**
+ * @param {Node} node
+ * @returns {boolean}
+ */
+function isInParagraph(node) {
+  const parent = "parentNode" in node ? node.parentNode : null;
+  return parent !== null && (parent.nodeName === "p" || isInParagraph(parent));
 }
 
 /**

@@ -18,8 +18,12 @@ writeFileSync(join(book, "latin1.kvs"), "put x=é", "latin1");
 
 /** Runs the command on a page that has one element for each of these lists of attributes. */
 function addStills(...tags) {
+  return addStillsTo(tags.map((tag) => `<kvs-zoo ${tag}></kvs-zoo>`).join("\n"));
+}
+
+function addStillsTo(text) {
   const page = join(book, "page.html");
-  writeFileSync(page, tags.map((tag) => `<kvs-zoo ${tag}></kvs-zoo>`).join("\n"));
+  writeFileSync(page, text);
   const { status, stdout, stderr } = spawnSync(process.execPath, [join(dist, "add-stills.mjs"), book], {
     encoding: "utf8",
   });
@@ -87,4 +91,27 @@ test("an element whose file is on another site is named as not played", () => {
   assert.equal(posters.length, 1);
   assert.match(stderr, /far\.kvs isn't a file of this site/);
   assert.equal(stdout, "tags played: 1; tags not played: 1\n");
+});
+
+test("a paragraph ends before an element that gets a poster, which would otherwise end both", () => {
+  for (const caption of ["Mine", "<p>Mine</p>"]) {
+    const { html } = addStillsTo(`<head></head><p><kvs-zoo src="mine.kvs">${caption}</kvs-zoo></p>`);
+
+    assert.match(html, /<p><\/p><kvs-zoo src="mine.kvs"><div class="kvs-poster"/);
+    assert.ok(html.endsWith(`</div>${caption}</kvs-zoo></p>`), html.slice(-100));
+  }
+});
+
+test("a page that a poster would break is refused, and stays as it is", () => {
+  for (const [page, error] of [
+    ["<p><kvs-zoo></p>\n<p>Mine</p>\n<p></kvs-zoo></p>", /page\.html:1: .*put the tag into a <div>/],
+    ['<div id="__docusaurus"><kvs-zoo></kvs-zoo></div>', /React renders this page/],
+    ['<script src="/_next/static/main.js"></script><kvs-zoo></kvs-zoo>', /React renders this page/],
+  ]) {
+    const { status, stderr, html } = addStillsTo(page);
+
+    assert.equal(status, 1, page);
+    assert.match(stderr, error);
+    assert.equal(html, page);
+  }
 });

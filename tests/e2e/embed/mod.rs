@@ -7,6 +7,7 @@ mod frames;
 mod hosts;
 mod isolation;
 mod loading;
+mod markdown;
 mod mdbook;
 mod moving;
 mod offline;

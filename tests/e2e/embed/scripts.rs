@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::DEFINE_ELEMENT;
 use crate::harness::element::{Element, open_blank_page, open_test_chapter};
 use crate::harness::scene::{STORY, TASK};
 use crate::harness::{Page, WIDE, browse};
@@ -113,4 +114,17 @@ fn property_from_before_the_definition_can_be_updated() {
     element.set("{ run: null, src: 'story.kvs' }");
 
     element.wait_for(SCENE);
+}
+
+#[test]
+fn scene_whose_src_is_set_before_the_definition_shows_its_caption() {
+    let page = browse(WIDE);
+    open_blank_page(&page);
+    page.prepend_html("<kvs-zoo id=early><p>A caption.</p></kvs-zoo>");
+    page.script("document.getElementById('early').src = 'story.kvs'");
+
+    page.script(DEFINE_ELEMENT);
+
+    let element = page.live_element("early");
+    assert!(element.number("element.querySelector('p').offsetHeight") > 0.0);
 }
