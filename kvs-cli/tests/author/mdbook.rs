@@ -110,6 +110,27 @@ fn mistyped_setting_is_refused() {
 }
 
 #[test]
+fn settings_are_read_under_any_name() {
+    let chapter = json!({ "content": r#"<kvs-zoo src="a.kvs"></kvs-zoo>"#, "path": "c.md", "sub_items": [] });
+    for (name, command) in [
+        ("kvs-zoo", "kvs mdbook"),
+        ("scenes", "cargo run -- mdbook"),
+        ("kvs-zoo", "./scenes.sh"),
+    ] {
+        let tables = json!({
+            "admonish": { "command": "mdbook-admonish", "assets_version": "3.0.0" },
+            name: { "command": command, "script": "far/away.js" },
+        });
+        let input = json!([{ "config": { "preprocessor": tables } }, { "items": [{ "Chapter": chapter }] }]);
+        let book = Book::new();
+
+        let output = book.kvs("mdbook --quick").input(&input.to_string()).exits_with(SUCCESS);
+
+        assert_contains(&output.text(), r#"import(new URL(\"far/away.js\""#);
+    }
+}
+
+#[test]
 fn mistyped_anchor_of_an_include_is_an_error() {
     let scene = "# ANCHOR: story\nput x=1 expect ok\n# ANCHOR_END: story";
 

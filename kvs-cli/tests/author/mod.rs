@@ -1,6 +1,7 @@
 //! The commands for authors who write a book of their own, with their own stores and scenes. A scene is a schedule with
 //! texts and exercises, which a book embeds.
 
+mod includes;
 mod lattice;
 mod mdbook;
 mod scene_mistakes;

@@ -6,10 +6,11 @@ use std::fs;
 use kvs_lesson::library::Library;
 use serde_json::Value;
 
-use super::include::{INCLUDE, missing_anchors, read_include};
+use super::include::has_include;
 use super::markdown::{SceneBlock, TAG_START, Tag, continuation_prefix, find_blocks, find_tags};
 use super::settings::{SETUP, Settings};
 use super::tag::{self, Opened};
+use super::written_blocks::{WrittenBlocks, with_includes};
 use super::{at_first_line, html, line_breaks};
 use crate::command::output::warn;
 use crate::command::source::{LocatedMistake, ScheduleSource};
@@ -81,14 +82,13 @@ impl<'a> Preprocessor<'a> {
 
     /// Returns the new text of a chapter. `original` is the chapter as it is on disk.
     fn rewrite(&mut self, markdown: &str, original: &ScheduleSource) -> Result<String> {
-        if !self.settings.are_includes_expanded && markdown.contains(INCLUDE) {
+        if !self.settings.are_includes_expanded && has_include(markdown) {
             return Err(error(format!(
                 "{} includes a file, whose scenes would be missed; put this into book.toml:{SETUP}",
                 original.file.display()
             )));
         }
 
-        self.findings.mistakes.extend(missing_anchors(original));
         let tags = find_tags(markdown);
         let markdown = self.complete_tags(markdown, &tags, original);
         let blocks = find_blocks(&markdown);
@@ -143,25 +143,19 @@ impl<'a> Preprocessor<'a> {
 
     /// Replaces the `kvs` blocks of a chapter with HTML.
     fn replace_blocks(&mut self, markdown: &str, blocks: &[SceneBlock], original: &ScheduleSource) -> String {
-        let mut sources = sources_of_blocks(original);
+        let mut written = WrittenBlocks::new(original, self.library);
+        self.findings.mistakes.append(&mut written.mistakes);
         let mut replaced = String::new();
         let mut copied_up_to = 0;
         for block in blocks {
             let SceneBlock { range, words, schedule } = block;
             // Errors should point to a line that the author can edit, so look for the same block in the files on disk.
-            // If it isn't there, an `{{#include}}` has changed it, and we fall back to line numbers in the expanded
-            // chapter.
-            let source = match sources.iter().position(|source| has_same_lines(&source.text, schedule)) {
-                Some(index) => sources.remove(index),
-                None => {
-                    let fence = expanded_line_of(original, &markdown[..range.start]);
-                    ScheduleSource {
-                        text: schedule.clone(),
-                        lines_above: fence.lines_above + 1,
-                        ..fence
-                    }
-                }
-            };
+            // If it isn't there, another preprocessor has changed it.
+            let source = written.take(schedule).unwrap_or_else(|| ScheduleSource {
+                text: schedule.clone(),
+                lines_above: line_breaks(&markdown[..range.start]) + 1,
+                ..with_includes(original)
+            });
             replaced.push_str(&markdown[copied_up_to..range.start]);
             copied_up_to = range.end;
 
@@ -198,27 +192,7 @@ fn line_of(chapter: &ScheduleSource, before: &str) -> ScheduleSource {
 /// Like [`line_of`], but `before` is a part of the chapter with its includes expanded.
 fn expanded_line_of(chapter: &ScheduleSource, before: &str) -> ScheduleSource {
     ScheduleSource {
-        file: format!("{} (with its includes)", chapter.file.display()).into(),
-        ..line_of(chapter, before)
+        lines_above: line_breaks(before),
+        ..with_includes(chapter)
     }
-}
-
-/// Returns the text and location of each `kvs` block in `chapter`, which is the file as it is on disk, before includes
-/// are expanded. For a block that consists of a single `{{#include}}`, returns the included file instead.
-fn sources_of_blocks(chapter: &ScheduleSource) -> Vec<ScheduleSource> {
-    let mut sources = Vec::new();
-    for SceneBlock { range, schedule, .. } in find_blocks(&chapter.text) {
-        let lines_above = line_breaks(&chapter.text[..range.start]) + 1;
-        let included = read_include(&schedule, chapter);
-        sources.push(included.unwrap_or_else(|| ScheduleSource {
-            text: schedule,
-            lines_above,
-            ..chapter.clone()
-        }));
-    }
-    sources
-}
-
-fn has_same_lines(left: &str, right: &str) -> bool {
-    left.trim_end().lines().eq(right.trim_end().lines())
 }

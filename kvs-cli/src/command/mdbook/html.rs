@@ -13,13 +13,14 @@ use kvs_lesson::scene::Scene;
 use serde_json::json;
 
 use super::at_first_line;
+use super::include::has_include;
 use super::settings::SETUP;
 use crate::command::schedules::parse_with_plain_names;
 use crate::command::source::ScheduleSource;
 
 /// Returns the HTML for a block. `words` are those that follow `kvs` on its opening fence, such as `still`.
 pub(super) fn render_block(source: &ScheduleSource, words: &[String], library: &Library) -> Result<String, Mistake> {
-    if source.text.contains("{{#include") {
+    if has_include(&source.text) {
         return Err(at_first_line(format!(
             "this file is not included; check the path, and that book.toml has:{SETUP}"
         )));

@@ -10,6 +10,7 @@ mod include;
 mod markdown;
 mod settings;
 mod tag;
+mod written_blocks;
 
 use std::fmt::Display;
 
