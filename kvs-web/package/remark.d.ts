@@ -1,5 +1,8 @@
 export interface Options {
-  /** The folder whose files the site serves as they are. The element is copied into its folder `kvs`. */
+  /**
+   * The folder whose files the site serves as they are. The element is copied into its folder `kvs`. The default is
+   * `public` in Next.js and Astro, and `static` elsewhere.
+   */
   staticFolder?: string;
   /** Whether the suggestions of a hole are left untested. They take some seconds each. */
   quick?: boolean;

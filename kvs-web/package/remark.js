@@ -1,5 +1,6 @@
 // The remark plugin for MDX and Markdown: turns each fenced block `kvs` into a checked scene with its poster, and plays
 // each handwritten <kvs-zoo> tag.
+import { readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { fromParse5 } from "hast-util-from-parse5";
 import { parseFragment } from "parse5";
@@ -11,17 +12,20 @@ import { playTag } from "./tag.js";
 
 /** Where a site that is served from the root of its host has the element's script. */
 const USUAL_SCRIPT = "/kvs/kvs-zoo.js";
+/** Matches the configuration file of a site generator that serves the folder `public`, and not `static`. */
+const SERVES_PUBLIC = /^(next|astro)\.config\./;
 
 /**
  * Copies the element into the site, and returns the plugin: `remarkPlugins: [kvsZoo()]`. The copy is made at once,
  * because a site generator looks at its static files before it compiles a page.
  *
  * @param {object} [options]
- * @param {string} [options.staticFolder] The folder whose files the site serves as they are. The default is `static`.
+ * @param {string} [options.staticFolder] The folder whose files the site serves as they are. The default is `public`
+ *   in Next.js and Astro, and `static` elsewhere.
  * @param {boolean} [options.quick] Whether to skip testing an exercise's suggested answers, which take seconds each.
  * @param {string} [options.script] The address from which a script tag loads the element, for a site without webpack.
  */
-export default function kvsZoo({ staticFolder = "static", quick = false, script, ...others } = {}) {
+export default function kvsZoo({ staticFolder = usualStaticFolder(), quick = false, script, ...others } = {}) {
   const [unknown] = Object.keys(others);
   if (unknown) throw new Error(`kvs-zoo: there is no option \`${unknown}\`; there are staticFolder, quick, script`);
 
@@ -38,6 +42,10 @@ export default function kvsZoo({ staticFolder = "static", quick = false, script,
       return transformToHtml(tree, settings, script ?? USUAL_SCRIPT);
     };
   };
+}
+
+function usualStaticFolder() {
+  return readdirSync(".").some((name) => SERVES_PUBLIC.test(name)) ? "public" : "static";
 }
 
 /** Replaces the `kvs` blocks in a page's syntax tree with plain HTML, and adds a tag that loads `script`. */
@@ -76,15 +84,17 @@ async function transformForWebpack(tree, settings) {
     replace(node, jsxOf(block, compiled));
   }
 
-  if (hasElement(tags, blocks)) imports.push(importOf("kvs-zoo/load"));
   tree.children.push(...imports);
+  if (!hasElement(tags, blocks)) return;
+  tree.children.push(importOf("kvs-zoo/load", "KvsZooLoad"), jsxElement("KvsZooLoad", {}));
 }
 
 /** Returns what a page imports in order to hand a block or a tag to the webpack loader. */
 function loaderRequest(job) {
   const query = Buffer.from(JSON.stringify(job)).toString("base64url");
-  // Webpack requires a file after the last "!". The loader ignores that file, so any file will do.
-  return `!!kvs-zoo/block-loader.js?${query}!kvs-zoo/load`;
+  // Webpack requires a file after the last "!". The loader ignores that file. It isn't `kvs-zoo/load`, because Next.js
+  // visits each file once, and would then miss that module in its search for the browser's code.
+  return `!!kvs-zoo/block-loader.js?${query}!kvs-zoo/element`;
 }
 
 /** Returns each `kvs` block of a page as a pair: its node, and the argument for `compile`. */

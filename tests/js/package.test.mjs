@@ -7,6 +7,7 @@ import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { join, relative, resolve } from "node:path";
 import { after, describe, test } from "node:test";
+import { runInNewContext } from "node:vm";
 
 const TYPESCRIPT = "typescript@7.1.2";
 const MARKDOWN_TOOLS = [
@@ -270,7 +271,7 @@ describe("the remark plugin", () => {
     const jsx = await compileMdx(block(readmeSchedule()));
 
     assert.match(jsx, / schedule="title &quot;A stale read&quot;/);
-    assert.match(jsx, /import "kvs-zoo\/load"/);
+    assert.match(jsx, /import (\w+) from "kvs-zoo\/load".*<\1 \/>/s);
     assert.ok(existsSync(join(project, "static/kvs/playground_bg.wasm")), "the program is not copied");
   });
 
@@ -279,7 +280,7 @@ describe("the remark plugin", () => {
       const jsx = await compileMdx(block(readmeSchedule(), words));
 
       assert.match(jsx, /div dangerouslySetInnerHTML/);
-      assert.doesNotMatch(jsx, / schedule=|import "/);
+      assert.doesNotMatch(jsx, / schedule=|import /);
     }
   });
 
@@ -287,7 +288,7 @@ describe("the remark plugin", () => {
     const jsx = await compileMdx(block("put x=1 expect ok"), { script: "/docs/kvs/kvs-zoo.js" });
 
     assert.match(jsx, /schedule="put x=1 expect ok".*className="kvs-poster".*src="\/docs\/kvs\/kvs-zoo\.js"/s);
-    assert.doesNotMatch(jsx, /import "/);
+    assert.doesNotMatch(jsx, /import /);
   });
 
   test("writes the element and its script in plain Markdown", async () => {
@@ -340,6 +341,34 @@ describe("the remark plugin", () => {
     const warnings = warn.mock.calls.flatMap((call) => call.arguments);
     assert.deepEqual(warnings, ["kvs-zoo: page.mdx:10: the page computes `seed`, so this tag was not played"]);
   });
+
+  test("copies the element into the folder that Next.js serves", () => {
+    mkdirSync(join(project, "next"));
+    write("next/next.config.mjs", 'import kvsZoo from "kvs-zoo/remark"; kvsZoo();');
+
+    run("sh", "-c", "cd next && node next.config.mjs");
+
+    assert.ok(existsSync(join(project, "next/public/kvs/kvs-zoo.js")));
+  });
+
+  for (const [bundles, basePath, address] of [
+    ["/docs/", undefined, "/docs/kvs/kvs-zoo.js"],
+    ["/_next/", "", "/kvs/kvs-zoo.js"],
+    ["https://cdn.example/_next/", "/docs", "/docs/kvs/kvs-zoo.js"],
+  ]) {
+    test(`loads ${address} if the bundles are in ${bundles}`, () => {
+      const scripts = [];
+      const page = {
+        __webpack_public_path__: bundles,
+        process: { env: { __NEXT_ROUTER_BASEPATH: basePath } },
+        document: { createElement: () => ({}), head: { append: ({ src }) => scripts.push(src) } },
+      };
+
+      runInNewContext(read(installed("load.js")).replace("export default ", ""), page);
+
+      assert.deepEqual(scripts, [address]);
+    });
+  }
 
   test("refuses a mistyped option", async () => {
     await assert.rejects(plugin({ staticfolder: "public" }), /there is no option `staticfolder`/);
