@@ -201,7 +201,7 @@ fn a_long_run_is_not_replayed_for_the_steps_of_a_scene() {
     let has_draft = |link| {
         let mut runs = open(link);
         runs.finish_seek();
-        SceneDraft::new(runs.side(Side::First)).is_some()
+        SceneDraft::new(runs.side(Side::First)).is_ok()
     };
 
     assert!(has_draft("raft?at=10s"));

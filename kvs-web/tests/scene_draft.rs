@@ -3,6 +3,7 @@
 
 pub(crate) mod author;
 mod edits;
+mod words;
 
 use std::fmt::Write;
 

@@ -12,7 +12,7 @@ use kvs_process::time::Span;
 use kvs_search::moves::Move;
 use kvs_sim::{Input, Runner};
 use kvs_web::model::compare::Side;
-use kvs_web::model::scene_draft::SceneEdits;
+use kvs_web::model::scene_draft::{SceneEdits, SceneEditsV1};
 use serde::de::DeserializeOwned;
 use xxhash_rust::xxh64::xxh64;
 
@@ -95,6 +95,23 @@ fn a_link_of_the_current_version_is_written_as_in_its_sample() {
     assert_eq!(runs.link(), frozen);
 }
 
+#[test]
+fn the_edits_of_a_scene_open_in_each_version() {
+    let stored = |folder: &str, key: &str| {
+        let storage = sample(&format!("{folder}/browser-storage.json"));
+        let (_, rest) = storage
+            .split_once(&format!("\"kvs-zoo/draft/{key}/replicated\": \""))
+            .expect(key);
+        rest.split('"').next().unwrap().to_owned()
+    };
+    let first: SceneEditsV1 = share::decode_data(&stored("storage-2", "scene")).unwrap();
+    let second: SceneEdits = share::decode_data(&stored("storage-3", "scene-2")).unwrap();
+
+    for edits in [first.into(), second] {
+        assert_eq!(SceneEdits::texts(&edits), ["The wall", "The wall falls."]);
+    }
+}
+
 /// Returns a hash of what many random bytes mean as a `T`. It changes with each variant and field that `T` contains.
 fn meaning<T: DeserializeOwned + Debug>() -> u64 {
     let mut random = Stream::new(1, StreamPurpose::Workload);
@@ -134,6 +151,7 @@ fn the_encoding_of_a_users_work_changes_only_with_the_first_byte_of_its_payload(
         meaning::<Move>(),
         meaning::<AnswerLink>(),
         meaning::<WorkshopFile>(),
+        meaning::<SceneEditsV1>(),
         meaning::<SceneEdits>(),
     ];
 
@@ -142,7 +160,8 @@ fn the_encoding_of_a_users_work_changes_only_with_the_first_byte_of_its_payload(
         16_243_689_275_876_037_030,
         11_336_030_216_516_854_141,
         17_697_732_373_005_440_697,
-        465_409_222_245_317_834,
+        1_024_267_825_963_680_462,
+        2_620_446_091_219_872_852,
     ];
     assert_eq!(meanings, expected, "{ADVICE}");
     assert_eq!(share::encode_data(&"a"), "pI-hAAFh", "{ADVICE}");

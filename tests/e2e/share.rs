@@ -165,6 +165,43 @@ fn each_store_keeps_a_title_of_its_own() {
 }
 
 #[test]
+fn edited_text_is_not_copied_after_a_later_move_until_the_author_chooses() {
+    let page = browse(WIDE);
+    page.visit("replicated");
+    write_schedule(&page, TWO_PUTS);
+    assert_eq!(page.count(".preview [data-testid^=copy]:disabled"), 0);
+    page.click(CLOSE_EMBED);
+
+    page.click("[data-testid=heal]");
+    page.click("[data-testid=open-embed]");
+    page.click("[data-testid=embed-text]");
+
+    page.wait_for("[data-testid=text-outdated]");
+    assert_eq!(page.count(".preview [data-testid^=copy]:disabled"), 3);
+    page.click("[data-testid=keep-text]");
+    page.wait_for_count(".preview [data-testid^=copy]:disabled", 0);
+    let text = page.string("return document.querySelector('[data-testid=schedule-input]').value");
+    assert_eq!(text, TWO_PUTS);
+}
+
+#[test]
+fn run_that_is_too_long_for_steps_is_refused_and_its_words_are_listed() {
+    let page = browse(WIDE);
+    page.visit("local");
+    page.click("[data-testid=open-embed]");
+    page.click("[data-testid=scene-title]");
+    page.type_in("My title");
+    page.click(CLOSE_EMBED);
+
+    seek_ms(&page, 4_000_000);
+    page.click("[data-testid=open-embed]");
+
+    page.wait_for("[data-testid=draft-refused]");
+    page.wait_for_text("[data-testid=kept-words]", "My title");
+    assert_eq!(page.count("[data-testid=embed] [data-testid^=copy]"), 0);
+}
+
+#[test]
 fn scene_that_the_preview_refuses_is_not_copied() {
     let page = browse(WIDE);
     page.visit("local");

@@ -11,7 +11,7 @@ use super::author::Author;
 use crate::changed_links::open;
 
 /// Plays a short story, and rewrites all its words.
-fn written_story() -> (Author, SceneDraft) {
+pub(super) fn written_story() -> (Author, SceneDraft) {
     let mut author = Author::open("raft");
     author.play("Alice: put cart=tea; Bob: get cart");
     let mut draft = author.draft();
@@ -23,7 +23,7 @@ fn written_story() -> (Author, SceneDraft) {
     (author, draft)
 }
 
-fn reopened(author: &Author, earlier: &SceneDraft) -> SceneDraft {
+pub(super) fn reopened(author: &Author, earlier: &SceneDraft) -> SceneDraft {
     SceneDraft::with_edits(&author.run, earlier.edits().clone()).unwrap()
 }
 
@@ -66,7 +66,7 @@ fn captions_return_after_a_rewind_even_if_the_author_edits_in_between() {
     let mut rewound = reopened(&author, &written);
     rewound.set_title("Tea for three".into());
     let (_, last_caption) = captions(&written).pop().unwrap();
-    assert!(rewound.unused_captions().contains(&last_caption.as_str()));
+    assert!(rewound.unused_words().contains(&last_caption.as_str()));
 
     author.apply(Command::Seek(end));
 
@@ -82,7 +82,7 @@ fn a_caption_never_moves_to_another_action() {
     let draft = reopened(&author, &written);
 
     assert!(!draft.text().contains("My words"), "{}", draft.text());
-    assert_eq!(draft.unused_captions().len(), captions(&written).len());
+    assert_eq!(draft.unused_words(), written.edits().texts());
 }
 
 #[test]

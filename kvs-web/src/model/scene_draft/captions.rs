@@ -159,6 +159,8 @@ struct Words {
     action: String,
     result: String,
     reason: String,
+    /// Whether the caption tells of a message that doesn't arrive. Without the whole reason, it would seem to.
+    has_loss: bool,
     insight: String,
     insight_weight: InsightWeight,
 }
@@ -179,6 +181,7 @@ impl Words {
                 action: String::new(),
                 result: narration.headline.clone(),
                 reason: narration.about(&[Topic::Cause]),
+                has_loss: false,
                 insight: insight.into(),
                 insight_weight,
             };
@@ -233,6 +236,7 @@ impl Words {
             && let Some(round) = last
         {
             words.reason.clone_from(&round.caption.reason);
+            words.has_loss = round.flights.iter().any(|flight| flight.loss.is_some());
             if !is_its_action(&round) {
                 words.result = headline(round, player);
             }
@@ -273,7 +277,8 @@ impl Words {
         }
     }
 
-    /// Removes the sentences of the reason that are among those `told` so far, and the insight if that is.
+    /// Removes the sentences of the reason that are among those `told` so far, and the insight if that is. The reason
+    /// for a loss is told each time.
     fn leave_out_repetitions(&mut self, told: &mut Vec<String>) {
         let mut is_news = |text: &str| {
             let is_told = told.iter().any(|earlier| earlier == text);
@@ -281,7 +286,7 @@ impl Words {
             !is_told
         };
         self.reason = sentences(&self.reason)
-            .filter(|sentence| is_news(sentence))
+            .filter(|sentence| is_news(sentence) || self.has_loss)
             .collect::<Vec<_>>()
             .join(" ");
         if !is_news(&self.insight) {
@@ -306,7 +311,7 @@ impl Words {
 
         reason.retain(|sentence| !insight.contains(sentence));
         let sentences_min = usize::from(insight.is_empty());
-        while reason.len() > sentences_min && with(&reason, insight).len() > LEN_MAX {
+        while !self.has_loss && reason.len() > sentences_min && with(&reason, insight).len() > LEN_MAX {
             reason.pop();
         }
         with(&reason, insight)

@@ -6,15 +6,17 @@
 use kvs_process::store::Figure;
 use kvs_sim::Recording;
 use kvs_sim::schedule::storyboard::StoryboardStep;
-use kvs_sim::schedule::{CodeChoice, FigurePlace, SceneHeader};
+use kvs_sim::schedule::{CodeChoice, FigurePlace, SceneHeader, Schedule};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh64::xxh64;
+
+use super::story::{Beginning, Story};
+use crate::model::guide::GuidedPlayer;
 
 /// The author's part of a [`SceneDraft`](super::SceneDraft). The browser stores it with `share::encode_data`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SceneEdits {
-    pub(super) title: String,
-    pub(super) introduction: Option<String>,
+    pub(super) stories: Vec<Story>,
     pub(super) captions: Vec<(StepId, String)>,
     pub(super) first_step: Option<StepId>,
     pub(super) picture: Option<PictureChoice>,
@@ -26,8 +28,17 @@ impl SceneEdits {
     /// Returns all texts that the author has typed.
     pub fn texts(&self) -> Vec<&str> {
         let captions = self.captions.iter().map(|(_, caption)| caption);
-        let all = [&self.title].into_iter().chain(&self.introduction).chain(captions);
+        let all = self.stories.iter().flat_map(Story::texts).chain(captions);
         all.map(String::as_str).filter(|text| !text.is_empty()).collect()
+    }
+
+    /// Returns a hash of a run and of these edits. It changes with the store, its options, each action and each edit,
+    /// but not when only time passes.
+    pub fn fingerprint(&self, run: &GuidedPlayer) -> u64 {
+        let actions = Schedule::from_recording(&run.recording_so_far()).to_string();
+        // Serializing plain data into memory can't fail.
+        let edits = postcard::to_allocvec(self).unwrap_or_default();
+        xxh64(&edits, xxh64(actions.as_bytes(), 0))
     }
 
     pub(super) fn caption(&self, step: StepId) -> Option<&String> {
@@ -43,6 +54,34 @@ impl SceneEdits {
     /// Whether the author has written the caption of a step, or lets the scene begin there.
     pub(super) fn refers_to(&self, step: StepId) -> bool {
         self.caption(step).is_some() || self.first_step == Some(step)
+    }
+}
+
+/// The first version of [`SceneEdits`], which had one title and one introduction for all runs of a store.
+#[derive(Debug, Serialize, Deserialize)]
+pub struct SceneEditsV1 {
+    title: String,
+    introduction: Option<String>,
+    captions: Vec<(StepId, String)>,
+    first_step: Option<StepId>,
+    picture: Option<PictureChoice>,
+    is_detailed: Vec<(ActionId, bool)>,
+}
+
+impl From<SceneEditsV1> for SceneEdits {
+    fn from(edits: SceneEditsV1) -> Self {
+        let story = Story {
+            beginning: Beginning::default(),
+            title: edits.title,
+            introduction: edits.introduction,
+        };
+        Self {
+            stories: vec![story],
+            captions: edits.captions,
+            first_step: edits.first_step,
+            picture: edits.picture,
+            is_detailed: edits.is_detailed,
+        }
     }
 }
 
@@ -68,26 +107,25 @@ impl ActionId {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(super) struct StepId {
     action: ActionId,
-    /// How many steps after that of the action it comes. If the action is part of the setup, it counts down from -1.
+    /// How many steps after that of the action it comes.
     stop: i32,
 }
 
 impl StepId {
     /// Identifies each step. `actions` is the result of [`ActionId::all`].
-    pub(super) fn all(steps: &[StoryboardStep], actions: &[ActionId]) -> Vec<Self> {
-        let mut stop = None;
-        let mut before_first_action = 0;
+    pub(super) fn all(steps: &[StoryboardStep], actions: &[ActionId], edits: &SceneEdits) -> Vec<Self> {
+        let mut stop = 0;
         let identify = |step: &StoryboardStep| {
-            stop = if step.inputs.is_empty() {
-                stop.map(|stop| stop + 1)
-            } else {
-                Some(0)
+            stop = if step.inputs.is_empty() { stop + 1 } else { 0 };
+            let id_after = |inputs: usize| Self {
+                action: actions[inputs.min(actions.len() - 1)],
+                stop,
             };
-            before_first_action -= 1;
-            Self {
-                action: actions[step.inputs.end.min(actions.len() - 1)],
-                stop: stop.unwrap_or(before_first_action),
-            }
+            // Actions of one instant are one step, which the author may have captioned before she added the last.
+            let mut former_ids = step.inputs.clone().map(|input| id_after(input + 1));
+            former_ids
+                .rfind(|id| edits.refers_to(*id))
+                .unwrap_or_else(|| id_after(step.inputs.end))
         };
         steps.iter().map(identify).collect()
     }

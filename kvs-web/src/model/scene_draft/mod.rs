@@ -5,6 +5,7 @@ mod cards;
 mod edits;
 mod replay;
 mod stops;
+mod story;
 
 use kvs_draw::figure::{self, why_empty};
 use kvs_lesson::author::{Mistake, Review};
@@ -18,10 +19,26 @@ use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
 use kvs_sim::schedule::{CodeChoice, FigurePlace, SceneHeader, Schedule};
 
 pub use self::cards::CardList;
-pub use self::edits::SceneEdits;
 use self::edits::{ActionId, PictureChoice, StepId};
+pub use self::edits::{SceneEdits, SceneEditsV1};
 use super::code;
 use super::guide::GuidedPlayer;
+
+/// The most actions of the author in a draft. Requests or faults of one instant count as one.
+pub const ACTIONS_MAX: usize = 100;
+/// The most work of a run. It is replayed several times, on the main thread.
+const WORK_MAX: u64 = 50_000;
+
+/// Why a run can't be divided into steps.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum DraftError {
+    /// The author has acted more than [`ACTIONS_MAX`] times.
+    #[error("This run has {0} actions, and a scene of steps can have {ACTIONS_MAX}.")]
+    TooManyActions(usize),
+    /// The run has too many events, or takes too much simulated time.
+    #[error("This run has gone on for too long to be divided into steps.")]
+    TooLong,
+}
 
 /// A scene whose author doesn't have to know the schedule language. Its methods record each change in its
 /// [`edits`](Self::edits), from which a later draft takes them over.
@@ -42,6 +59,8 @@ pub struct SceneDraft {
     /// The place of a figure that shares the frame with the stage. It isn't among the [edits](Self::edits).
     pub shared_place: FigurePlace,
     edits: SceneEdits,
+    /// The index of this run's story in the edits.
+    story: usize,
     /// The ID of each step.
     step_ids: Vec<StepId>,
     /// Whether each of the author's actions is told round by round.
@@ -49,36 +68,37 @@ pub struct SceneDraft {
 }
 
 impl SceneDraft {
-    /// Makes a scene of the run so far, which begins with the reader's own first action. Returns `None` if the run
-    /// is too long.
-    pub fn new(run: &GuidedPlayer) -> Option<Self> {
+    /// Makes a scene of the run so far, which begins with the reader's own first action.
+    ///
+    /// # Errors
+    ///
+    /// Fails if the run is too long. No part of a run is left out to make it fit.
+    pub fn new(run: &GuidedPlayer) -> Result<Self, DraftError> {
         Self::with_edits(run, SceneEdits::default())
     }
 
     /// Like [`new`](Self::new), with what the author has written for an earlier draft.
-    pub fn with_edits(run: &GuidedPlayer, edits: SceneEdits) -> Option<Self> {
-        /// The run is replayed several times, on the main thread.
-        const WORK_MAX: u64 = 50_000;
-
-        if run.player.work() > WORK_MAX {
-            return None;
-        }
+    ///
+    /// # Errors
+    ///
+    /// Fails if the run is too long.
+    pub fn with_edits(run: &GuidedPlayer, mut edits: SceneEdits) -> Result<Self, DraftError> {
         let recording = run.recording_so_far();
-        let mut storyboard = Storyboard::new(&recording, &[], end_of(&run.player))?;
+        let prepared = run.prepared_inputs();
+        let mut storyboard = divide_at_actions(run)?;
         let actions = ActionId::all(&recording);
         let action_of = |step: &StoryboardStep| actions.get(step.inputs.end).copied();
 
-        let prepared = run.prepared_inputs();
         let stops = stops::choose(&storyboard, prepared, |step| edits.detail_of(action_of(step)?));
         let is_detailed = storyboard.steps.iter().filter_map(action_of);
         let is_detailed = is_detailed.map(|action| (action, stops.is_short)).collect();
         if let Some(last) = storyboard.steps.last()
             && !stops.times.is_empty()
         {
-            storyboard = Storyboard::new(&storyboard.recording, &stops.times, last.end)?;
+            storyboard = Storyboard::new(&storyboard.recording, &stops.times, last.end).ok_or(DraftError::TooLong)?;
         }
 
-        let ids = StepId::all(&storyboard.steps, &actions);
+        let ids = StepId::all(&storyboard.steps, &actions, &edits);
         let remaining = captions::suggest(&mut storyboard, |index| edits.refers_to(ids[index]));
         let first_own = storyboard.steps.iter().position(|step| step.inputs.end > prepared);
         let first_step = first_own.unwrap_or(0);
@@ -106,12 +126,13 @@ impl SceneDraft {
             figures,
             handled_kinds: code::handled_kinds(&at_end),
             shared_place: FigurePlace::Automatic,
+            story: story::find_or_add(&mut edits.stories, &recording, prepared),
             edits,
             step_ids: remaining.into_iter().map(|index| ids[index]).collect(),
             is_detailed,
         };
         draft.apply_edits();
-        Some(draft)
+        Ok(draft)
     }
 
     fn apply_edits(&mut self) {
@@ -124,11 +145,12 @@ impl SceneDraft {
         if let Some(index) = self.step_ids.iter().position(|id| Some(*id) == edits.first_step) {
             self.first_step = index;
         }
-        self.introduction = match &edits.introduction {
+        let story = &edits.stories[self.story];
+        self.introduction = match &story.introduction {
             Some(introduction) => introduction.clone(),
             None => self.storyboard.introduction(self.first_step),
         };
-        self.header.title = Some(edits.title.clone()).filter(|title| !title.is_empty());
+        self.header.title = Some(story.title.clone()).filter(|title| !title.is_empty());
         if let Some(picture) = &edits.picture {
             picture.apply(&mut self.header, &self.figures, &self.handled_kinds);
         }
@@ -142,13 +164,13 @@ impl SceneDraft {
     /// Sets the title. An empty text removes it.
     pub fn set_title(&mut self, title: String) {
         self.header.title = Some(title.clone()).filter(|title| !title.is_empty());
-        self.edits.title = title;
+        self.edits.stories[self.story].title = title;
     }
 
     /// Sets the caption of the picture before the first step.
     pub fn set_introduction(&mut self, introduction: String) {
         self.introduction.clone_from(&introduction);
-        self.edits.introduction = Some(introduction);
+        self.edits.stories[self.story].introduction = Some(introduction);
     }
 
     /// Sets the caption of the step at this index.
@@ -209,16 +231,28 @@ impl SceneDraft {
         self.edits.picture = Some(PictureChoice::of(&self.header));
     }
 
-    /// Returns the author's captions for steps that this run doesn't have, as after a rewind.
-    pub fn unused_captions(&self) -> Vec<&str> {
-        let unused = self.edits.captions.iter().filter(|(id, _)| !self.step_ids.contains(id));
-        let texts = unused.map(|(_, caption)| caption.as_str());
-        texts.filter(|caption| !caption.is_empty()).collect()
+    /// Returns the author's words that aren't in the scene: those for other stories, for steps that this run doesn't
+    /// have, and for steps before the first.
+    pub fn unused_words(&self) -> Vec<&str> {
+        let mut words = Vec::new();
+        for (index, story) in self.edits.stories.iter().enumerate() {
+            if index != self.story {
+                words.extend(story.texts());
+            }
+        }
+        let shown = &self.step_ids[self.first_step..];
+        let unused = self.edits.captions.iter().filter(|(id, _)| !shown.contains(id));
+        words.extend(unused.map(|(_, caption)| caption));
+        words.retain(|text| !text.is_empty());
+        words.into_iter().map(String::as_str).collect()
     }
 
-    /// Deletes the [unused captions](Self::unused_captions).
-    pub fn discard_unused_captions(&mut self) {
-        self.edits.captions.retain(|(id, _)| self.step_ids.contains(id));
+    /// Deletes the [unused words](Self::unused_words).
+    pub fn discard_unused_words(&mut self) {
+        self.edits.stories = vec![self.edits.stories.swap_remove(self.story)];
+        self.story = 0;
+        let shown = &self.step_ids[self.first_step..];
+        self.edits.captions.retain(|(id, _)| shown.contains(id));
     }
 
     /// Returns the scene in the schedule language.
@@ -257,6 +291,24 @@ impl SceneDraft {
         let names = idle.map(|client| names.name(client).to_string());
         names.filter(|name| !is_mentioned(name)).collect()
     }
+}
+
+/// Returns a step for each action of a run so far.
+fn divide_at_actions(run: &GuidedPlayer) -> Result<Storyboard, DraftError> {
+    if run.player.work() > WORK_MAX {
+        return Err(DraftError::TooLong);
+    }
+    let storyboard = Storyboard::new(&run.recording_so_far(), &[], end_of(&run.player)).ok_or(DraftError::TooLong)?;
+    let prepared = run.prepared_inputs();
+    let actions = storyboard
+        .steps
+        .iter()
+        .filter(|step| step.inputs.end > prepared)
+        .count();
+    if actions > ACTIONS_MAX {
+        return Err(DraftError::TooManyActions(actions));
+    }
+    Ok(storyboard)
 }
 
 /// Returns where the author has stopped. If she lets the rounds of an action play, that is at their end.

@@ -19,8 +19,6 @@ use crate::schedule::arrivals::Arrivals;
 use crate::schedule::{ExpectedOutcome, Interpreter, Line, RunLimits, Schedule, Statement, actual_outcome};
 use crate::{Input, Operation, Recording, Runner};
 
-/// The maximum number of actions that are shown. In a longer run, the earliest become part of the setup.
-const STEPS_MAX: usize = 30;
 /// The ways to write a wait that read better than its exact length, best first.
 const ROUNDINGS: [Precision; 4] = [
     Precision::UntilMessage,
@@ -45,7 +43,7 @@ enum Precision {
     Absolute,
 }
 
-/// A run as a few captioned steps.
+/// A run as captioned steps.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Storyboard {
     /// The store, and the statements before the first step.
@@ -117,8 +115,7 @@ impl Storyboard {
     /// `states` has the run before each script, and after the last.
     fn from_scripts(mut setup: Schedule, mut scripts: Vec<Vec<Statement>>, states: &[Runner]) -> Self {
         // The first script only waits for the first action.
-        let first_step = scripts.len().saturating_sub(STEPS_MAX).max(1);
-        append(&mut setup, scripts.drain(..first_step).flatten());
+        append(&mut setup, scripts.remove(0));
 
         let step = |(statements, states): (Vec<Statement>, &[Runner])| StoryboardStep {
             caption: String::new(),
@@ -126,7 +123,7 @@ impl Storyboard {
             inputs: states[0].inputs().len()..states[1].inputs().len(),
             end: states[1].now(),
         };
-        let steps = scripts.into_iter().zip(states[first_step..].windows(2)).map(step);
+        let steps = scripts.into_iter().zip(states[1..].windows(2)).map(step);
         Self {
             setup,
             // A stop right before an action leaves no time to wait.

@@ -1,22 +1,19 @@
 //! The dialog in which an author turns the current run into something to paste into a page.
 //!
-//! A scene is edited either as `steps`, which takes no knowledge of the schedule language, or as text. Both have the
+//! A scene is edited either as `steps`, which takes no knowledge of the schedule language, or as `text`. Both have the
 //! same `preview`, with the buttons that copy the result.
 
 mod preview;
 mod saved_draft;
 mod steps;
+mod text;
 
-use std::rc::Rc;
-
-use yew::functional::UseForceUpdateHandle;
 use yew::prelude::*;
 
 use self::preview::ScenePreview;
 use self::saved_draft::SavedDraft;
 use super::clipboard::use_clipboard;
 use super::dialog::Dialog;
-use super::field_value;
 use super::share::offer_file;
 use crate::model::compare::{Runs, Side};
 use crate::model::guide::GuidedPlayer;
@@ -46,26 +43,35 @@ impl Tab {
     ];
 }
 
-/// Shows the tabs, and the editor and the preview of the chosen one.
+/// Offers a scene or the whole zoo. A comparison can only be embedded as the zoo.
 #[component]
 pub fn EmbedDialog(EmbedDialogProps { player, on_close }: &EmbedDialogProps) -> Html {
-    let is_comparison = player.runs(Runs::is_comparison);
-    let tab = use_state(|| if is_comparison { Tab::Zoo } else { Tab::Steps });
+    html! {
+        <Dialog title="Embed" testid="embed" class="embed" {on_close}>
+            if player.runs(Runs::is_comparison) {
+                <ZooTag player={player.clone()} />
+            } else {
+                <Tabs player={player.clone()} />
+            }
+        </Dialog>
+    }
+}
+
+/// Shows the tabs, and the editor and the preview of the chosen one.
+#[component]
+fn Tabs(RunProps { player }: &RunProps) -> Html {
+    let tab = use_state(|| Tab::Steps);
     let redraw = use_force_update();
     let draft = use_memo(player.guided(GuidedPlayer::recording_so_far), |_| {
-        player.guided(|run| SavedDraft::open(run, is_comparison))
+        player.guided(SavedDraft::open)
     });
 
-    let run_as_text = match &*draft.scene.borrow() {
-        Some(draft) => draft.text(),
-        None => player.guided(|run| run.schedule().to_string()),
-    };
     let contents = match *tab {
         Tab::Steps => html! { <>
             { steps::editor(&draft, redraw) }
-            <ScenePreview text={run_as_text} />
+            if let Ok(scene) = &*draft.scene.borrow() { <ScenePreview text={scene.text()} /> }
         </> },
-        Tab::Text => text_editor(&draft, &redraw, run_as_text),
+        Tab::Text => text::editor(&draft, &redraw, player),
         Tab::Zoo => html! { <ZooTag player={player.clone()} /> },
     };
 
@@ -75,12 +81,10 @@ pub fn EmbedDialog(EmbedDialogProps { player, on_close }: &EmbedDialogProps) -> 
         let onclick = move |_| tab.set(choice);
         html! { <button data-testid={testid} aria-pressed={is_chosen} {onclick}>{ label }</button> }
     });
-    html! {
-        <Dialog title="Embed" testid="embed" class="embed" {on_close}>
-            if !is_comparison { <div class="verbs small choices" role="group">{ for tabs }</div> }
-            { contents }
-        </Dialog>
-    }
+    html! { <>
+        <div class="verbs small choices" role="group">{ for tabs }</div>
+        { contents }
+    </> }
 }
 
 /// Says if the author's work can't be saved or read.
@@ -92,45 +96,14 @@ fn storage_warning(draft: &SavedDraft) -> Html {
     }
 }
 
-/// Shows the author's own text, or the run's until the author changes it.
-fn text_editor(draft: &Rc<SavedDraft>, redraw: &UseForceUpdateHandle, run_as_text: String) -> Html {
-    let own_text = SavedDraft::own_text();
-    let is_edited = own_text.is_some();
-    let text = own_text.unwrap_or(run_as_text);
-    let set_text = Callback::from({
-        let draft = draft.clone();
-        let redraw = redraw.clone();
-        move |text: String| {
-            draft.set_own_text(&text);
-            redraw.force_update();
-        }
-    });
-    let oninput = set_text.reform(|event: InputEvent| field_value(&event));
-    html! { <>
-        <div>
-            { storage_warning(draft) }
-            <p class="hint">
-                { "Here you can also add questions and tasks. " }
-                <a href="book/reference/schedules.html" target="_blank">{ "All statements" }</a>
-            </p>
-            <textarea data-testid="schedule-input" aria-label="The scene" autocapitalize="off" spellcheck="false"
-                rows="18" wrap="off" value={text.clone()} {oninput} />
-            <button disabled={!is_edited} onclick={set_text.reform(|_| String::new())}>
-                { "Discard my text, and start from this run" }
-            </button>
-        </div>
-        <ScenePreview {text} />
-    </> }
-}
-
 #[derive(Properties, PartialEq)]
-struct ZooTagProps {
+struct RunProps {
     player: SharedPlayer,
 }
 
 /// Offers the tag of the zoo with the current run.
 #[component]
-fn ZooTag(ZooTagProps { player }: &ZooTagProps) -> Html {
+fn ZooTag(RunProps { player }: &RunProps) -> Html {
     let (copy_status, copy) = use_clipboard();
     let tag = player.runs(|runs| {
         let run = runs.side(Side::First);

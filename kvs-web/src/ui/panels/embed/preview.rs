@@ -17,12 +17,15 @@ const DRAW_AFTER_MS: u32 = 300;
 pub struct ScenePreviewProps {
     /// The scene, in the schedule language.
     pub text: String,
+    /// Whether the text can't be copied until the author has answered a question.
+    #[prop_or_default]
+    pub is_held: bool,
 }
 
 /// Checks a scene as the build of a book does, and shows its pictures or its first mistake. A scene with a
 /// mistake can't be copied.
 #[component]
-pub fn ScenePreview(ScenePreviewProps { text }: &ScenePreviewProps) -> Html {
+pub fn ScenePreview(ScenePreviewProps { text, is_held }: &ScenePreviewProps) -> Html {
     // The last valid picture stays visible while the text has a mistake.
     let svg = use_state(|| None::<String>);
     let mistake = use_state(|| None::<String>);
@@ -58,7 +61,7 @@ pub fn ScenePreview(ScenePreviewProps { text }: &ScenePreviewProps) -> Html {
             }
         })
     };
-    let disabled = mistake.is_some();
+    let disabled = mistake.is_some() || *is_held;
     let fragment = encode_schedule(text);
     let copy_block = copy(
         snippet::block(text),

@@ -4,7 +4,7 @@ use std::rc::Rc;
 
 use kvs_process::store::Figure;
 use kvs_sim::schedule::storyboard::StoryboardStep;
-use kvs_sim::schedule::{CardChoices, CodeChoice};
+use kvs_sim::schedule::{CardChoices, CodeChoice, PROSE_CHARS_MAX};
 use yew::functional::UseForceUpdateHandle;
 use yew::prelude::*;
 
@@ -22,32 +22,46 @@ pub(super) fn editor(saved: &Rc<SavedDraft>, redraw: UseForceUpdateHandle) -> Ht
         redraw,
     };
     let contents = match &*saved.scene.borrow() {
-        None => html! { <>
-            <p>{ "This run is long, so you can only edit it as text." }</p>
+        Err(error) => html! { <>
+            <p class="trouble" data-testid="draft-refused">
+                { format!("{error} Go back to an earlier moment, or edit the run as text, without captions.") }
+            </p>
             { kept_words(&saved.edits().texts(), None) }
         </> },
-        Some(draft) => html! { <>
+        Ok(draft) => html! { <>
             { form.steps(draft) }
-            { kept_words(&draft.unused_captions(), Some(form.edit(|draft, _| draft.discard_unused_captions()))) }
+            { kept_words(&draft.unused_words(), Some(form.edit(|draft, _| draft.discard_unused_words()))) }
         </> },
     };
     html! { <div>{ storage_warning(saved) }{ contents }</div> }
 }
 
-/// Lists what the author has written for steps that the scene doesn't have.
-fn kept_words(texts: &[&str], on_discard: Option<Callback<MouseEvent>>) -> Html {
+/// Lists what the author has written, and the scene doesn't have.
+pub(super) fn kept_words(texts: &[&str], on_discard: Option<Callback<MouseEvent>>) -> Html {
     if texts.is_empty() {
         return Html::default();
     }
     html! {
         <section class="kept-words" data-testid="kept-words">
-            <h3>{ "Your words for other steps" }</h3>
-            <p class="hint">{ "They aren't in this scene. Each returns when its step does." }</p>
+            <h3>{ "Your other words" }</h3>
+            <p class="hint">{ "They aren't in this scene. Each returns when its step or its story does." }</p>
             <ul>{ for texts.iter().map(|text| html! { <li>{ *text }</li> }) }</ul>
             if let Some(onclick) = on_discard {
                 <div class="verbs small"><button {onclick}>{ "Discard these words" }</button></div>
             }
         </section>
+    }
+}
+
+/// Says if a text is longer than a scene allows. The preview refuses it, too, but only knows its line.
+fn excess(text: &str) -> Html {
+    let length = text.trim().chars().count();
+    html! {
+        if length > PROSE_CHARS_MAX {
+            <small class="trouble" role="status">
+                { format!("This has {length} characters. Shorten it to {PROSE_CHARS_MAX}.") }
+            </small>
+        }
     }
 }
 
@@ -91,6 +105,7 @@ impl Form {
                 <label>{ "Title, for screen readers" }
                     <input data-testid="scene-title" value={header.title.clone().unwrap_or_default()}
                         oninput={on_title} />
+                    { excess(header.title.as_deref().unwrap_or_default()) }
                 </label>
                 { self.picture_field(draft) }
                 if header.figure.is_some() && !header.hides_stage() { { self.first_view_field(draft) } }
@@ -204,6 +219,7 @@ impl Form {
                     <textarea aria-label="The caption before the first step" rows="1"
                         value={draft.introduction.clone()}
                         oninput={on_introduction} />
+                    { excess(&draft.introduction) }
                 }
                 <code>{ statements.join("; ") }</code>
                 <label class="choice">
@@ -213,6 +229,7 @@ impl Form {
                 if index >= draft.first_step {
                     <textarea data-testid="step-caption" aria-label={format!("The caption for {}", statements[0])}
                         rows="3" value={step.caption.clone()} oninput={on_caption} />
+                    { excess(&step.caption) }
                 }
             </li>
         }
