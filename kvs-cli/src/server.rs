@@ -137,7 +137,7 @@ impl ProcessSettings {
         let sizes = self.nodes.iter().copied().zip(sizes).collect();
         let announcer = network.clone();
         let announce = Box::new(move |lineages| announcer.announce(&lineages));
-        let witness = Arc::new(Witness::open(folder.clone(), members.clone(), sizes, announce, exits)?);
+        let witness = Arc::new(Witness::open(folder.clone(), members.clone(), &sizes, announce, exits)?);
         network.set_witness(witness.clone());
         Ok(witness)
     }

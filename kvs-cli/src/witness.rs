@@ -47,12 +47,12 @@ impl Witness {
     pub(crate) fn open(
         folder: DataFolder,
         members: MemberIds,
-        sizes: BTreeMap<NodeId, u64>,
+        sizes: &BTreeMap<NodeId, u64>,
         announce: Announce,
         exits: Sender<Result<()>>,
     ) -> Result<Self> {
         let mut knowledge = Knowledge::default();
-        for (&node, &bytes) in &sizes {
+        for (&node, &bytes) in sizes {
             let mut lineage = folder.read_lineage(node)?;
             lineage.set_bytes(bytes);
             knowledge.own.insert(node, lineage);

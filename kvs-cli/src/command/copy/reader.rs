@@ -79,7 +79,7 @@ impl Reader {
     pub(super) fn read_all(&mut self) -> Result<Entries> {
         let op = KVSOperation::GetAll;
         if self.read_from == ReadFrom::AnyServer {
-            return entries_in(&op, self.session.call(op.clone())?);
+            return entries_in(&op, &self.session.call(op.clone())?);
         }
 
         let mut entries = Entries::new();
@@ -95,7 +95,7 @@ impl Reader {
         for key in keys {
             let op = KVSOperation::Get(key.clone());
             entries.extend(match self.read_from {
-                ReadFrom::AnyServer => entries_in(&op, self.session.call(op.clone())?)?,
+                ReadFrom::AnyServer => entries_in(&op, &self.session.call(op.clone())?)?,
                 ReadFrom::EveryReplica => self.read_agreed(&op, self.session.shard_map().owner(key))?,
             });
         }
@@ -141,7 +141,7 @@ impl Reader {
                  lost for good, a source can be copied --without {name}"
             )));
         }
-        entries_in(op, outcome)
+        entries_in(op, &outcome)
     }
 
     fn name(&self, server: NodeId) -> String {
@@ -150,9 +150,9 @@ impl Reader {
 }
 
 /// Returns the entries in the outcome of a read. Fails unless the read has succeeded.
-fn entries_in(op: &KVSOperation, outcome: Outcome) -> Result<Entries> {
+fn entries_in(op: &KVSOperation, outcome: &Outcome) -> Result<Entries> {
     let failure = || error(format!("{op}: {outcome}"));
-    let Outcome::Ok(response) = &outcome else {
+    let Outcome::Ok(response) = outcome else {
         return Err(failure());
     };
 

@@ -6,6 +6,7 @@ use kvs_player::Player;
 use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::time::{Span, Time};
+use kvs_sim::Operation;
 use kvs_sim::{Input, Runner, Sim, Trace, TraceEntry};
 
 /// Longer than a client takes to give up on all requests of a run.
@@ -94,7 +95,7 @@ fn keys_to_try(player: &Player) -> BTreeSet<Key> {
     let config = player.config();
     let mut keys = BTreeSet::new();
     if config.sharding.is_some() || config.values.merging().is_some() {
-        let operations = player.history().latest(player.now()).map(|operation| operation.op());
+        let operations = player.history().latest(player.now()).map(Operation::op);
         let calls = player.past_inputs().iter().filter_map(|(_, input)| match input {
             Input::Call { call, .. } => Some(&call.op),
             _ => None,
