@@ -109,5 +109,5 @@ fn a_proposer_that_is_told_what_is_chosen_has_not_counted_a_majority() {
 
     let text = &reader.attempt().unwrap().story().steps.last().unwrap().text;
     assert!(text.contains("Chosen") && !text.contains("heard from"), "{text}");
-    assert!(text.contains("moves on to slot 2") && !text.contains("in slot: 2"), "{text}");
+    assert!(!text.contains("in slot: 2"), "{text}");
 }

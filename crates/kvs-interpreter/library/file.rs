@@ -243,12 +243,13 @@ impl Wait {
 }
 
 enum LogCommand { Nothing, Request(RequestId, KVSOperation), Custom(String) }
-#[derive(Clone)] struct LogEntry { command: LogCommand, pub term: Option<Term> }
+#[derive(Clone)] struct LogEntry { pub index: u64, command: LogCommand, pub term: Option<Term> }
 
 impl LogEntry {
-    pub fn of(id: RequestId, op: KVSOperation) -> Self { Self { command: LogCommand::Request(id, op), term: None } }
-    pub fn no_op() -> Self { Self { command: LogCommand::Nothing, term: None } }
-    pub fn custom<T>(command: &T) -> Self { Self { command: LogCommand::Custom(debug(command)), term: None } }
+    fn with_command(command: LogCommand) -> Self { Self { index: 0, command, term: None } }
+    pub fn of(id: RequestId, op: KVSOperation) -> Self { Self::with_command(LogCommand::Request(id, op)) }
+    pub fn no_op() -> Self { Self::with_command(LogCommand::Nothing) }
+    pub fn custom<T>(command: &T) -> Self { Self::with_command(LogCommand::Custom(debug(command))) }
     pub fn in_term(mut self, term: impl Into<u64>) -> Self { self.term = Some(Term::Election(term.into())); self }
 }
 

@@ -47,7 +47,16 @@ pub fn field_words(value: &FieldValue, names: &Names) -> String {
         FieldValue::Text(text) => names.replace_ids(text),
         FieldValue::Server(server) => names.name(*server).into(),
         FieldValue::Term(term) => term.number(),
-        FieldValue::Entry(entry) => entry_label(entry, names),
+        FieldValue::Entry(entry) => with_slot(entry_label(entry, names), entry),
+    }
+}
+
+/// Adds its slot to the label of a proposal that stands alone, unless that is the first. Without it, a vote for a later
+/// slot would seem to replace the earlier one.
+pub fn with_slot(label: String, entry: &LogEntry) -> String {
+    match entry.term {
+        Some(Term::Ballot(_)) if entry.index > 1 => format!("{label}, slot {}", entry.index),
+        _ => label,
     }
 }
 

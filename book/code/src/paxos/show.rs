@@ -52,16 +52,15 @@ fn with_accepted<'a>(mut status: ServerStatus<'a>, server: &'a SmallPaxos) -> Se
 /// Shows what the server has promised and accepted in the highest slot that it has heard of.
 fn acceptor(server: &SmallPaxos) -> Vec<Field> {
     let last = server.saved.slots.last_key_value();
-    let accepted = last.and_then(|(_, acceptor)| acceptor.accepted.as_ref()).map(|Proposal { ballot, entry }| {
-        LogEntry { term: ballot.as_term(), ..LogEntry::of(entry.id, entry.op.clone()) }
+    let accepted = last.and_then(|(slot, acceptor)| {
+        let Proposal { ballot, entry } = acceptor.accepted.as_ref()?;
+        Some(LogEntry { index: *slot as u64 + 1, term: ballot.as_term(), ..LogEntry::of(entry.id, entry.op.clone()) })
     });
 
-    let mut fields = vec![
+    vec![
         Field::term("promised", last.and_then(|(_, acceptor)| acceptor.promised.as_term())),
         Field::entry("accepted", accepted),
-    ];
-    fields.extend(last.filter(|(slot, _)| **slot > 0).map(|(slot, _)| Field::text("in slot", Some(slot + 1))));
-    fields
+    ]
 }
 
 pub(super) fn waits(server: &SmallPaxos, servers: &[NodeId]) -> Vec<Wait> {

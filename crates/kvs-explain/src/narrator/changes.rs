@@ -43,7 +43,6 @@ pub(crate) fn clauses(changes: &[Change], server: NodeId, names: &Names) -> Vec<
             Change::TombstoneAdded(key) => clauses.push(format!("stores a tombstone for `{key}`")),
             Change::Compacted(index) => clauses.push(format!("now has a snapshot up to entry {index}")),
             Change::Field(item) if let Some(clause) = vote_clause(item, server, names) => clauses.push(clause),
-            Change::Field(item) if let Some(clause) = slot_clause(item) => clauses.push(clause),
             Change::Value(Item { old, new: Some(new) }) if old.as_ref() == Some(new) => {
                 clauses.push(format!("still has `{}`", new.line));
             }
@@ -117,20 +116,6 @@ fn vote_clause(item: &Item, server: NodeId, names: &Names) -> Option<String> {
         Vote::Promise(ballot) if is_lost => format!("has forgotten that it promised {ballot}"),
         Vote::Promise(ballot) => format!("promises ballot {ballot}"),
     })
-}
-
-/// Words a change of the field that says which slot a server's votes are about.
-fn slot_clause(item: &Item) -> Option<String> {
-    let shown = item.new.as_ref().or(item.old.as_ref())?;
-    let ("in slot", Content::Field(FieldValue::Text(slot))) = (&*shown.name, &shown.content) else {
-        return None;
-    };
-    let verb = if item.new.is_some() {
-        "moves on to"
-    } else {
-        "has forgotten"
-    };
-    Some(format!("{verb} slot {slot}"))
 }
 
 /// The keys and fields that a step has changed, in the form in which they are quoted.

@@ -7,7 +7,7 @@ use kvs_process::process::{NodeId, Server};
 use kvs_process::routing::map::ShardMap;
 use kvs_process::status::{Field, FieldValue};
 use kvs_sim::schedule::CardChoices;
-use kvs_sim::words::field_words;
+use kvs_sim::words::{field_words, with_slot};
 
 use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue_of_term};
 use crate::stage::layout::KEYS_MAX;
@@ -400,7 +400,9 @@ impl Values<'_> {
         match &field.value {
             None => {}
             Some(FieldValue::Entry(entry)) => {
-                (line.value, line.hue) = self.view.entry_words(entry);
+                let (label, hue) = self.view.entry_words(entry);
+                line.value = with_slot(label, entry);
+                line.hue = hue;
                 let terms = entry.term.iter();
                 line.notes = terms
                     .flat_map(|term| [format!("in {}", term.number()), term.number()])

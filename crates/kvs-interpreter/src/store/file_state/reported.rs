@@ -80,18 +80,19 @@ enum ReportedCommand {
 
 #[derive(Deserialize)]
 pub(super) struct ReportedLogEntry {
+    index: u64,
     command: ReportedCommand,
     term: Option<Term>,
 }
 
 impl From<ReportedLogEntry> for LogEntry {
-    fn from(ReportedLogEntry { command, term }: ReportedLogEntry) -> Self {
+    fn from(ReportedLogEntry { index, command, term }: ReportedLogEntry) -> Self {
         let entry = match command {
             ReportedCommand::Nothing => Self::no_op(),
             ReportedCommand::Request(id, op) => Self::of(id, op),
             ReportedCommand::Custom(text) => Self::custom(&format_args!("{text}")),
         };
-        Self { term, ..entry }
+        Self { index, term, ..entry }
     }
 }
 
