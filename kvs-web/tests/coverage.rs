@@ -55,7 +55,8 @@ fn the_caption_names_a_lost_write_after_the_beginning_of_the_run_was_dropped() {
 
     let headline = page.run.caption().headline;
 
-    assert!(headline.contains("a confirmed write is lost"), "{headline}");
+    // The crash has also cost the writes of the traffic.
+    assert!(headline.contains("confirmed writes are lost"), "{headline}");
 }
 
 #[test]

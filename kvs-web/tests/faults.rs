@@ -238,6 +238,30 @@ fn the_proxy_is_not_blamed_for_other_faults_or_if_there_is_a_second_one() {
 }
 
 #[test]
+fn a_second_loss_is_told_with_the_first() {
+    let narration = last_narration("sharded", &["crash Lima", "restart Lima", "crash Berlin"]);
+
+    assert_contains(
+        &narration,
+        "Confirmed writes are lost. Berlin crashed, and no server has Alice's `price = 10`",
+    );
+    assert_contains(
+        &narration,
+        "Nor does any have Bob's `cart = eggs` or Alice's `name = Ada`.",
+    );
+}
+
+#[test]
+fn a_heal_does_not_hide_an_earlier_loss() {
+    let narration = last_narration("replicated", &["crash Tokyo", "restart Tokyo", "heal"]);
+
+    assert_contains(
+        &narration,
+        "A confirmed write is lost. Tokyo crashed, and no server has Bob's `cart = eggs`",
+    );
+}
+
+#[test]
 fn a_causal_read_names_the_earlier_write_that_it_depends_on() {
     let narration = last_narration("sharded-causal", &["Bob: get door"]);
 

@@ -134,7 +134,7 @@ impl Effect {
             return Some(Self::LostWrites);
         }
         Some(match consequences.first()? {
-            Consequence::LostWrites { lost, .. } if lost.len() > 1 => Self::LostWrites,
+            Consequence::LostWrites { lost, others, .. } if lost.len() + others.len() > 1 => Self::LostWrites,
             Consequence::Discarded(conflicts) if conflicts.len() > 1 => Self::LostWrites,
             Consequence::LostWrites { .. } | Consequence::Discarded(_) | Consequence::LostConflict(_) => {
                 Self::LostWrite

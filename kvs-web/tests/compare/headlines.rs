@@ -89,6 +89,7 @@ fn a_headline_after_a_fault_is_true_and_leaves_out_no_loss_and_no_failure() {
                 reader.put(client, key, &format!("item{round}"));
 
                 let shown = Side::BOTH.map(|side| shown_puts(reader.player(side)));
+                let was_idle = Side::BOTH.map(|side| is_idle(reader.player(side)));
                 let recordings = reader.recordings();
                 cause_fault(&mut reader, &mut random);
                 let headline = reader.final_headline();
@@ -97,7 +98,10 @@ fn a_headline_after_a_fault_is_true_and_leaves_out_no_loss_and_no_failure() {
                     if *reader.player(side).recording() != recordings[index] {
                         let price = price_of(&reader.runs.titles()[index], &headline);
                         let case = format!("side {index} of {}: {headline}", reader.runs.link());
-                        check_service(price, reader.player(side), &case);
+                        // If a request is still open, the headline says how that ends.
+                        if was_idle[index] {
+                            check_service(price, reader.player(side), &case);
+                        }
                         check_losses(price, &shown[index], reader.player(side), &case);
                     }
                 }
@@ -105,6 +109,11 @@ fn a_headline_after_a_fault_is_true_and_leaves_out_no_loss_and_no_failure() {
             }
         }
     }
+}
+
+fn is_idle(player: &Player) -> bool {
+    let mut operations = player.history().latest(player.now());
+    operations.all(|operation| operation.ended.as_ref().is_some_and(|end| end.at <= player.now()))
 }
 
 fn cause_fault(reader: &mut Reader, random: &mut Stream) {

@@ -48,6 +48,8 @@ pub enum Consequence {
         lost: Vec<ConfirmedWrite>,
         /// The servers for their keys that have crashed since.
         crashed: Vec<NodeId>,
+        /// The lost writes of other keys, which the latest action has nothing to do with.
+        others: Vec<ConfirmedWrite>,
         /// Whether the beginning of the run is no longer known, so that more writes may be lost.
         is_partial: bool,
     },
@@ -202,7 +204,9 @@ impl Consequence {
             }
         }
         let is_struck = |key: &Key| owners.of(key).iter().any(|server| struck.contains(server));
-        let mut found = Self::losses(run, &owners, &ending.stakes, is_struck);
+        // After a heal, the good news would sound as if all was well again.
+        let is_heal = matches!(fault, Input::Heal(_) | Input::HealAll);
+        let mut found = Self::losses(run, &owners, &ending.stakes, |key| is_heal || is_struck(key));
 
         // A request without a reply matters more than the values on the replicas.
         if ending.blocks_requests() {
@@ -212,7 +216,7 @@ impl Consequence {
         let Some(copies) = last.and_then(|last| Copies::new(last.op(), run, &owners)) else {
             return found;
         };
-        let is_repair = matches!(fault, Input::Heal(_) | Input::HealAll | Input::Restart(_));
+        let is_repair = is_heal || matches!(fault, Input::Restart(_));
         let is_repaired = is_repair && run.world.cuts().next().is_none();
         match Self::disagreement(&copies.key, run, &owners).or_else(|| copies.compare()) {
             Some(mut state) if is_repaired || matches!(state, Self::Disagreement { .. }) => {
@@ -277,14 +281,22 @@ impl Consequence {
         let is_relevant = |key: &Key| stakes.endangered.contains_key(key) || is_relevant(key);
         let mut lost = Vec::new();
         let mut crashed = BTreeSet::new();
-        for operation in all_lost_writes(run, &is_relevant, &|key, value| stakes.is_endangered(key, value)) {
+        let is_endangered = |key: &Key, value: &Value| stakes.is_endangered(key, value);
+        for operation in all_lost_writes(run, &is_relevant, &is_endangered) {
             let copies = Copies::new(operation.op(), run, owners)?;
             crashed.extend(copies.crashed_since(operation.called));
             lost.extend(ConfirmedWrite::new(operation, &copies.key));
         }
-        (!lost.is_empty()).then(|| Self::LostWrites {
+        if lost.is_empty() {
+            return None;
+        }
+
+        let others = all_lost_writes(run, &|key| !is_relevant(key), &is_endangered).into_iter();
+        let others = others.filter_map(|operation| ConfirmedWrite::new(operation, operation.op().key()?));
+        Some(Self::LostWrites {
             lost,
             crashed: crashed.into_iter().collect(),
+            others: others.collect(),
             is_partial: false,
         })
     }

@@ -33,7 +33,9 @@ pub(super) fn summary(consequence: &Consequence) -> String {
     match consequence {
         Consequence::StaleRead { .. } => "a stale read".into(),
         Consequence::NonMonotonicRead { .. } => "reads have gone back in time".into(),
-        Consequence::LostWrites { lost, .. } if lost.len() > 1 => "confirmed writes are lost".into(),
+        Consequence::LostWrites { lost, others, .. } if lost.len() + others.len() > 1 => {
+            "confirmed writes are lost".into()
+        }
         Consequence::Discarded(conflicts) if conflicts.len() > 1 => "confirmed writes are lost".into(),
         Consequence::LateWrite { .. } => "a write without a reply has taken effect".into(),
         Consequence::LostWrites { .. } | Consequence::Discarded(_) | Consequence::LostConflict(_) => {
@@ -79,19 +81,27 @@ pub(super) fn cause(consequence: &Consequence, narrator: &Narrator<'_>, world: &
         Consequence::LostWrites {
             lost,
             crashed,
+            others,
             is_partial,
         } => {
-            let writes = none_of(lost.iter().map(|lost| name_write(lost, narrator)).collect(), "writes");
-            let remark = if *is_partial {
-                " Earlier writes may be lost, too."
-            } else {
-                ""
+            let name_all = |writes: &[ConfirmedWrite]| {
+                none_of(
+                    writes.iter().map(|write| name_write(write, narrator)).collect(),
+                    "writes",
+                )
             };
-            if crashed.is_empty() {
-                return format!("No server has {writes} anymore.{remark}");
-            }
-            let crashed = capitalize(narrator.name_all(crashed));
-            format!("{crashed} crashed, and no server has {writes} in memory or on disk.{remark}")
+            let mut sentences = vec![if crashed.is_empty() {
+                format!("No server has {} anymore.", name_all(lost))
+            } else {
+                let crashed = capitalize(narrator.name_all(crashed));
+                format!(
+                    "{crashed} crashed, and no server has {} in memory or on disk.",
+                    name_all(lost)
+                )
+            }];
+            sentences.extend((!others.is_empty()).then(|| format!("Nor does any have {}.", name_all(others))));
+            sentences.extend(is_partial.then(|| "Earlier writes may be lost, too.".into()));
+            join(sentences)
         }
         Consequence::Discarded(conflicts) => {
             if let [only] = &conflicts[..] {

@@ -9,7 +9,8 @@ use kvs_sim::words::{capitalize, list};
 use kvs_sim::world::World;
 
 use super::{consequence, request};
-use crate::lesson::{Access, Consequence, Coping, FaultEnding};
+use crate::events::Obstacle;
+use crate::lesson::{Access, Blocker, Consequence, Coping, FaultEnding};
 use crate::narrator::lists::{all_of, none_of, quote_keys};
 use crate::narrator::{Narration, Narrator, Topic, join, waits};
 
@@ -23,6 +24,7 @@ pub(super) fn narrate(
     world: &World,
 ) -> Narration {
     let access = access(fault, narrator);
+    let explain = |blocker: &Blocker| request::blocker(blocker, &narrator.beside(blocker.client, None, world));
     if !consequences.is_empty() {
         let mut narration = Narration::new(consequence::headline(consequences));
         narration.add(Topic::Cause, consequence::causes(consequences, narrator, world));
@@ -30,6 +32,12 @@ pub(super) fn narrate(
             narration.add(Topic::Cause, capitalize(consequence::summary(agreement) + "."));
         }
         narration.add(Topic::Cause, access);
+        // That a server is out of reach is plain from the fault, but not what a running one waits for.
+        let waits = fault
+            .blockers
+            .iter()
+            .filter(|blocker| matches!(blocker.obstacle, Obstacle::Wait(_)));
+        narration.add(Topic::Cause, narrator.sentence(join(waits.map(explain))));
         return narration;
     }
 
@@ -39,9 +47,7 @@ pub(super) fn narrate(
             .new_leader
             .map(|leader| format!("{} has taken over.", narrator.name(leader))),
     );
-    for blocker in &fault.blockers {
-        causes.push(request::blocker(blocker, &narrator.beside(blocker.client, None, world)));
-    }
+    causes.extend(fault.blockers.iter().map(explain));
     causes.extend(fault.coping.as_ref().map(|found| coping(found, narrator)));
     if !fault.unneeded.is_empty() {
         causes.push(format!(

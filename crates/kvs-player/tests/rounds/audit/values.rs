@@ -18,6 +18,9 @@ pub(super) const TEMPLATES: &[Template] = &[
     ("*: a confirmed write is lost.", |audit, parts| {
         Some(audit.clause_holds(parts[0]))
     }),
+    ("*: confirmed writes are lost.", |audit, parts| {
+        Some(audit.clause_holds(parts[0]))
+    }),
     ("*: reads have gone back in time.", |audit, parts| {
         Some(audit.clause_holds(parts[0]))
     }),
@@ -57,6 +60,9 @@ pub(super) const TEMPLATES: &[Template] = &[
             audit.have_crashed(parts[0], lost.iter().map(|write| write.called).min()?)
         },
     ),
+    ("Nor does any have *.", |audit, parts| {
+        Some(!audit.are_gone(parts[0])?.is_empty())
+    }),
     (
         "* were confirmed, but each has lost against a concurrent write.",
         |audit, parts| Some(audit.are_gone(parts[0])?.len() > 1),
