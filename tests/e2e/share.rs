@@ -193,7 +193,7 @@ fn run_that_is_too_long_for_steps_is_refused_and_its_words_are_listed() {
     page.type_in("My title");
     page.click(CLOSE_EMBED);
 
-    seek_ms(&page, 4_000_000);
+    page.visit("local?at=4000s");
     page.click("[data-testid=open-embed]");
 
     page.wait_for("[data-testid=draft-refused]");

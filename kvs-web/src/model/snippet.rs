@@ -6,7 +6,9 @@ const SCRIPT: &str = r#"<script type="module" src="kvs/kvs-zoo.js"></script>"#;
 
 /// Returns a fenced block of Markdown, which the plugins for mdBook and MDX turn into a scene.
 pub fn block(schedule: &str) -> String {
-    format!("```kvs\n{}\n```\n", schedule.trim_end())
+    // mdBook and other generators would execute what follows two braces, such as `{{#include …}}`.
+    let schedule = schedule.trim_end().replace("{{", r"{\u{7b}");
+    format!("```kvs\n{schedule}\n```\n")
 }
 
 /// Returns an element that plays a schedule as a scene.
@@ -14,6 +16,7 @@ pub fn scene(schedule: &str) -> String {
     // An empty line would end the HTML block if the snippet is pasted into Markdown.
     let lines: Vec<&str> = schedule.lines().filter(|line| !line.trim().is_empty()).collect();
     let schedule = escape_html(&lines.join("\n")).replace('\'', "&#39;");
+    let schedule = schedule.replace("{{", "{&#123;");
     format!("{SCRIPT}\n<div><kvs-zoo schedule='\n{schedule}\n'></kvs-zoo></div>")
 }
 
@@ -48,6 +51,8 @@ fn escape_html(text: &str) -> String {
 
 #[cfg(test)]
 mod tests {
+    use kvs_sim::schedule::Schedule;
+
     use super::*;
 
     #[test]
@@ -56,6 +61,20 @@ mod tests {
         assert!(
             html.contains("schedule='\nzoo raft\nsay \"Bob&#39;s &lt;b> &amp; more\"\n'>"),
             "{html}"
+        );
+    }
+
+    #[test]
+    fn no_caption_is_a_directive_of_mdbook() {
+        let schedule = "zoo raft\nsay \"Write {{#title A}} or {{{b}}}.\"\n";
+        let parse = |text: &str| Schedule::parse(text, &kvs_core::catalog::built_in()).unwrap();
+
+        let markdown = block(schedule);
+
+        assert!(!markdown.contains("{{") && !scene(schedule).contains("{{"));
+        assert_eq!(
+            parse(markdown.trim_start_matches("```kvs\n").trim_end_matches("```\n")),
+            parse(schedule)
         );
     }
 

@@ -55,6 +55,18 @@ fn captions_stay_at_their_steps_when_the_run_gets_too_long_to_tell_round_by_roun
 }
 
 #[test]
+fn captions_of_the_opening_stay_in_the_scene_when_the_author_plays_on() {
+    let mut author = Author::open("replicated");
+    let mut written = author.draft();
+    written.set_caption(written.first_step, "My words about the opening.".into());
+
+    author.play("Alice: get cart");
+    let draft = reopened(&author, &written);
+
+    assert!(draft.text().contains("My words about the opening."), "{}", draft.text());
+}
+
+#[test]
 fn captions_return_after_a_rewind_even_if_the_author_edits_in_between() {
     let (mut author, written) = written_story();
     let end = author.run.player.now();

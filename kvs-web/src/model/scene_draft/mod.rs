@@ -144,6 +144,9 @@ impl SceneDraft {
         }
         if let Some(index) = self.step_ids.iter().position(|id| Some(*id) == edits.first_step) {
             self.first_step = index;
+        } else if let Some(index) = self.step_ids.iter().position(|id| edits.caption(*id).is_some()) {
+            // She may have captioned the store's opening before she acted herself.
+            self.first_step = self.first_step.min(index);
         }
         let story = &edits.stories[self.story];
         self.introduction = match &story.introduction {

@@ -33,7 +33,17 @@ pub(super) fn editor(saved: &Rc<SavedDraft>, redraw: UseForceUpdateHandle) -> Ht
             { kept_words(&draft.unused_words(), Some(form.edit(|draft, _| draft.discard_unused_words()))) }
         </> },
     };
-    html! { <div>{ storage_warning(saved) }{ contents }</div> }
+    html! {
+        <div>
+            { storage_warning(saved) }
+            if SavedDraft::own_text().is_some() {
+                <p class="trouble" data-testid="has-own-text">
+                    { "This scene doesn't have what you wrote in “A scene as text”. To get that, copy it there." }
+                </p>
+            }
+            { contents }
+        </div>
+    }
 }
 
 /// Lists what the author has written, and the scene doesn't have.
