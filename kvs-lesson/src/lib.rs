@@ -6,7 +6,7 @@
 //! A *recording* holds everything needed to replay a simulated run, and a *schedule* describes a run as text. A
 //! [`scene`] is a schedule with captions, questions or a task.
 //!
-//! - A [`playthrough`] tracks a reader's progress through a scene, and [`solution`] her steps in a task.
+//! - A [`playthrough`] tracks a reader's progress through a scene, and [`task`] judges her run by the author's.
 //! - In a [`puzzle`], time stands still, and the reader tries to break a store one move at a time.
 //! - The [`workbench`] tests the code that a reader types into a *hole*, a gap in a store's source code.
 //! - In the [`workshop`], the reader edits whole files. A [`lab`] grades such a file with a suite of tests.
@@ -31,8 +31,7 @@ pub mod scene;
 pub mod scene_words;
 pub mod sentences;
 pub mod share;
-pub mod solution;
-mod task_result;
+pub mod task;
 pub mod words;
 pub mod work;
 pub mod workbench;

@@ -1,7 +1,7 @@
 //! No link blocks the page: a heavy run opens in slices, and a heavy scene is refused. These tests count work.
 
-use kvs_lesson::playthrough::GoalChecker;
 use kvs_lesson::share;
+use kvs_lesson::task::GoalChecker;
 use kvs_player::{Command, Following};
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;

@@ -154,6 +154,17 @@ fn a_step_that_the_reader_takes_by_hand_counts_and_others_do_not() {
 }
 
 #[test]
+fn a_step_that_the_reader_has_taken_too_early_is_not_suggested_again() {
+    let mut page = Page::open("local");
+
+    page.apply(Command::input(Input::Crash(NodeId(0))));
+    assert_eq!(suggested_instruction(&mut page).as_deref(), Some("let Alice read"));
+    page.send(ALICE_READS);
+
+    assert_eq!(suggested_instruction(&mut page), None);
+}
+
+#[test]
 fn a_store_with_another_part_does_not_suggest_the_task_of_the_original() {
     let mut page = Page::open("replicated");
 

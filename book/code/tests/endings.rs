@@ -14,7 +14,7 @@ use crate::sweep::sweep;
 const DETOUR_MOVES: usize = 8;
 const ATTACKS_PER_SCENE: usize = 4;
 
-fn open(text: &str) -> Attempt {
+pub(crate) fn open(text: &str) -> Attempt {
     let schedule = parse_schedule(text);
     let mut attempt = Attempt::new(Puzzle::new(&schedule).unwrap().unwrap().into());
     attempt.take(Turn::Reset);
@@ -27,7 +27,7 @@ fn attack(attempt: &Attempt) -> Vec<Move> {
 }
 
 /// Makes a few random moves that leave a way to win.
-fn take_detour(attempt: &mut Attempt, random: &mut Stream) {
+pub(crate) fn take_detour(attempt: &mut Attempt, random: &mut Stream) {
     for _ in 0..DETOUR_MOVES {
         let mut actions: Vec<MoveInput> = attempt.offers().into_iter().map(|offer| offer.action).collect();
         actions.extend(attempt.inbox().into_iter().map(|message| MoveInput::Message(Fate::Deliver, message.name)));
@@ -42,7 +42,7 @@ fn take_detour(attempt: &mut Attempt, random: &mut Stream) {
     }
 }
 
-fn win_by_hints(attempt: &mut Attempt) {
+pub(crate) fn win_by_hints(attempt: &mut Attempt) {
     while !attempt.is_won() {
         attempt.take(Turn::Hint);
         match attempt.hint().cloned() {

@@ -46,6 +46,7 @@ mod time;
 mod transactions;
 mod waits;
 mod which_store;
+mod wins;
 mod workbench;
 mod workshop;
 mod zoo;

@@ -18,7 +18,8 @@ use crate::{Result, error};
 
 const AFTER_HELP: &str = "\
 A scene's expectations must hold, and its listing, hole and folds must match the source file. A reader must be able \
-to win its puzzle or task, but not by doing nothing. A right suggestion must pass, and a wrong one must fail.
+to win its puzzle or task, but not by doing nothing. A right suggestion must pass, and a wrong one must fail. \
+A task that can also be won in a way that its `done` lines aren't about gets a warning, with the run.
 
 Example:
   kvs scenes src
@@ -38,7 +39,7 @@ pub(super) struct Arguments {
 
 #[derive(clap::Args, Hash)]
 pub(super) struct SceneChecks {
-    /// Only type-check the suggestions, and don't search for their failures
+    /// Only type-check the suggestions, and search neither for their failures nor for cheap wins
     #[arg(long)]
     quick: bool,
     /// The number of random runs that a right suggestion must pass
@@ -59,11 +60,25 @@ impl Arguments {
         }
 
         let library = library.with_plain_names();
-        let SceneFindings { mistakes, unchecked } =
-            self.checks.findings(&scenes, &library, &mut PassedScenes::default());
+        let searches_wins = !self.checks.quick;
+        let SceneFindings {
+            mistakes,
+            unchecked,
+            warnings,
+        } = self
+            .checks
+            .findings(&scenes, &library, &mut PassedScenes::default(), searches_wins);
+        if format == OutputFormat::Text {
+            warnings.iter().for_each(warn);
+        }
         match format {
             OutputFormat::Json => {
-                let object = json!({ "scenes": scenes.len(), "mistakes": mistakes, "unchecked": unchecked });
+                let object = json!({
+                    "scenes": scenes.len(),
+                    "mistakes": mistakes,
+                    "unchecked": unchecked,
+                    "warnings": warnings,
+                });
                 say!("{object}")?;
             }
             OutputFormat::Text if mistakes.is_empty() => {
@@ -134,6 +149,8 @@ struct SceneFindings {
     mistakes: Vec<LocatedMistake>,
     /// The parts of the scenes that weren't checked, each with the reason.
     unchecked: Vec<LocatedMistake>,
+    /// The cheap wins, each with its run.
+    warnings: Vec<LocatedMistake>,
 }
 
 impl SceneChecks {
@@ -145,12 +162,20 @@ impl SceneChecks {
         library: &Library,
         passed: &mut PassedScenes,
     ) -> Vec<LocatedMistake> {
-        let findings = self.findings(scenes, library, passed);
+        // A book is built after each edit, and shouldn't wait for a search that only warns.
+        let searches_wins = false;
+        let findings = self.findings(scenes, library, passed, searches_wins);
         findings.unchecked.iter().for_each(warn);
         findings.mistakes
     }
 
-    fn findings(&self, scenes: &[ScheduleSource], library: &Library, passed: &mut PassedScenes) -> SceneFindings {
+    fn findings(
+        &self,
+        scenes: &[ScheduleSource],
+        library: &Library,
+        passed: &mut PassedScenes,
+        searches_wins: bool,
+    ) -> SceneFindings {
         let attacks = attacks_of_book();
         let bar = progress(scenes.len() as u64, "{wide_bar} {pos} of {len} scenes");
         let mut findings = SceneFindings::default();
@@ -161,6 +186,10 @@ impl SceneChecks {
                     findings
                         .unchecked
                         .extend(self.unchecked_part(&review).map(|part| scene.locate(part)));
+                    if searches_wins {
+                        let wins = review.cheap_wins().into_iter();
+                        findings.warnings.extend(wins.map(|win| scene.locate(win)));
+                    }
                     mistakes.extend(holes.add(&review));
                     mistakes
                 }

@@ -18,6 +18,26 @@ fn quick_pass_names_the_suggestions_that_it_has_not_tested() {
 }
 
 #[test]
+fn cheap_win_is_a_warning_with_its_run() {
+    let scene = r#"zoo raft
+button Alice: put x=1
+run 1s
+task "Crash Berlin, and write."
+goal Alice ok
+done "Two servers are enough."
+crash Berlin
+Alice: put x=1  expect ok
+"#;
+    let book = Book::new().with("src/b.kvs", scene);
+
+    let printed = book.kvs("scenes src/b.kvs").exits_with(SUCCESS);
+
+    assert_contains(&printed.stderr, "b.kvs:4:1: this task can be won with fewer steps");
+    assert_contains(&printed.stderr, "\n    Alice: put x=1\n    run ");
+    assert_contains(&printed.stdout, "no mistake");
+}
+
+#[test]
 fn empty_scene_does_not_pass() {
     let book = Book::new().with("src/b.kvs", "# To do.\n\n");
 

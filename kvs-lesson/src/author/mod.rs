@@ -9,13 +9,15 @@
 //!    the same checks whenever it opens a scene.
 //! 2. [`Review::play`] has a [`SimulatedReader`] win the scene's tasks (`play.rs`) or its puzzle (`puzzle.rs`), and
 //!    type-checks the code of its exercise (`hole.rs`). Most new checks belong here.
-//! 3. [`Review::try_suggestions`] tests the suggested answers to the exercise (`suggestions.rs`).
+//! 3. [`Review::try_suggestions`] tests the suggested answers to the exercise (`suggestions.rs`), and
+//!    [`Review::cheap_wins`] warns of ways to win that the author has overlooked (`cheap_wins.rs`).
 //!
 //! Problems that are evident from the text, such as a caption that is too long, are left to [`Schedule::parse`].
 //!
 //! **An author's code runs on the browser's main thread**, so a scene from a shared URL must not load any files. Link
 //! such a scene with [`no_files`].
 
+mod cheap_wins;
 mod compare;
 mod error;
 mod files;

@@ -17,8 +17,9 @@ use super::lines::is_blank;
 use super::reader::{MAX_WAIT_MS, SimulatedReader};
 use super::solution::follow_solution;
 use super::{Mistake, Review};
-use crate::playthrough::{GoalChecker, PassageState, SceneAction};
+use crate::playthrough::{PassageState, SceneAction};
 use crate::scene::Scene;
+use crate::task::GoalChecker;
 
 impl Review {
     /// Plays the whole scene to check that a reader can finish it and win its tasks. This runs all checks except the
@@ -216,7 +217,11 @@ fn expect_no_win(reader: &mut SimulatedReader) -> Result<(), PlayError> {
 }
 
 fn expect_win(reader: &mut SimulatedReader, task: &Task) -> Result<(), PlayError> {
-    let has_won = reader.watch(MAX_WAIT_MS, &mut SimulatedReader::has_won)?;
+    // If only the pauses between the clicks have made an answer too old, a quicker reader still wins.
+    let mut checker = GoalChecker::default();
+    let has_won = reader.watch(MAX_WAIT_MS, &mut |reader| {
+        reader.has_won() || checker.unmet_goal(&task.goals, &reader.player).is_none()
+    })?;
     if !has_won {
         // The same solution already worked with "Show me", so it must have failed here because the simulated reader
         // clicks more slowly.

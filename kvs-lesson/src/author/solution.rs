@@ -4,19 +4,19 @@
 //! click on what the scene offers, and needs time between clicks. This module turns each statement into either a wait
 //! or a click, and reports the statements for which there is nothing to click on.
 
-use std::iter::zip;
 use std::slice;
 
 use kvs_process::client::ClientNode;
 use kvs_process::process::NodeId;
 use kvs_process::time::Span;
-use kvs_sim::schedule::{Control, Line, SceneButton, Statement};
+use kvs_sim::schedule::{Control, Line, Statement};
 use kvs_sim::{Input, Links};
 
 use super::error::{Mistake, PlayError};
 use super::reader::{FRAME_MS, MAX_WAIT_MS, SimulatedReader};
-use crate::playthrough::{GoalChecker, SceneAction};
+use crate::playthrough::SceneAction;
 use crate::scene::Scene;
+use crate::task::{GoalChecker, find_button};
 
 /// How long the reader takes before each click.
 const CLICK_DELAY_MS: u32 = 2_000;
@@ -96,15 +96,12 @@ fn click_slowly(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, P
 /// Makes the click that executes the first of `lines`, and returns how many lines that click covers.
 fn click(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, PlayError> {
     let scene = reader.scene();
-    for (index, button) in scene.header.buttons.iter().enumerate() {
-        // Skip buttons that send just one request. The value in that request may depend on the current state, so such
-        // buttons are matched in `stage_input` instead.
-        if !button.is_single_request() && executes_first_lines(button, lines) {
-            reader
-                .perform(SceneAction::Press(index))
-                .map_err(PlayError::ClickRefused)?;
-            return Ok(button.statements.len());
-        }
+    // Buttons that send just one request are matched in `stage_input`, because their values depend on the run.
+    if let Some(index) = find_button(&scene.header, &lines.iter().map(|line| &line.statement)) {
+        reader
+            .perform(SceneAction::Press(index))
+            .map_err(PlayError::ClickRefused)?;
+        return Ok(scene.header.buttons[index].statements.len());
     }
 
     let statement = &lines[0].statement;
@@ -115,24 +112,6 @@ fn click(reader: &mut SimulatedReader, lines: &[Line]) -> Result<usize, PlayErro
         reader.act(input).map_err(PlayError::ClickRefused)?;
     }
     Ok(1)
-}
-
-/// Whether `lines` begins with the statements of `button`. The expected replies of requests are ignored.
-fn executes_first_lines(button: &SceneButton, lines: &[Line]) -> bool {
-    if button.statements.len() > lines.len() {
-        return false;
-    }
-    zip(&button.statements, lines).all(|(statement, line)| match (statement, &line.statement) {
-        (
-            Statement::Call { client, call, .. },
-            Statement::Call {
-                client: wanted_client,
-                call: wanted_call,
-                ..
-            },
-        ) => client == wanted_client && call == wanted_call,
-        (statement, wanted) => statement == wanted,
-    })
 }
 
 /// Finds the change of a setting or a slider that has the same effect as `statement`.

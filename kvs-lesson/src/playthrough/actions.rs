@@ -15,9 +15,10 @@ use kvs_process::store::ClusterConfig;
 use kvs_sim::schedule::Control;
 
 use super::passages::play_if_quiet;
-use super::{ActiveGame, ExperimentAction, GoalChecker, PassageState, Playthrough, RunDiagram, Success};
+use super::{ActiveGame, ExperimentAction, PassageState, Playthrough, RunDiagram, Success};
 use crate::puzzle::Turn;
 use crate::scene::FIRST_PASSAGE;
+use crate::task::GoalChecker;
 use crate::work::JobReport;
 
 /// Something that a reader does with a scene's buttons and controls.
@@ -72,7 +73,12 @@ impl Playthrough {
 
         self.wants_hint = action == SceneAction::Hint;
         match action {
-            SceneAction::Hint => Ok(Changes::PLAYBACK),
+            SceneAction::Hint => {
+                // Time alone may have closed a way to win.
+                self.advice = None;
+                self.update_advice(player);
+                Ok(Changes::PLAYBACK)
+            }
             SceneAction::Next => self.go_to_next(player),
             SceneAction::Previous => self.go_to_previous(player),
             SceneAction::Back => self.restart(0, FIRST_PASSAGE, player),
@@ -163,6 +169,7 @@ impl Playthrough {
         self.has_acted = true;
         self.has_played_on = self.success.is_some() || self.chosen_answer.is_some();
         self.wants_hint = false;
+        self.advice = None;
         if changes.run {
             self.goal_checker = GoalChecker::default();
             self.must_recheck_goals = true;

@@ -1,28 +1,34 @@
-//! Checks whether the reader has completed the task of a [`Playthrough`].
-//!
-//! A task's goals are expectations that must all hold at the same moment. They are checked on every frame, so a
-//! [`GoalChecker`] works incrementally: it reads only the new entries of the trace, and caches the verdicts of
-//! expensive checks such as linearizability.
+//! Checks whether the reader has completed the task of a [`Playthrough`], and chooses the answer to her actions.
 
-use std::slice;
-
-use kvs_check::{Budget, Verdict};
-use kvs_player::{Changes, Player};
-use kvs_process::store::Guarantee;
-use kvs_process::time::{Span, Time};
-use kvs_sim::check::Judge;
-use kvs_sim::schedule::{Observations, RunState, Statement};
-use kvs_sim::{Input, judging_events};
+use kvs_explain::Topic;
+use kvs_player::{Changes, Command, Following, Player};
+use kvs_sim::Input;
 
 use super::{Feedback, PassageState, Playthrough, Success, miss, path};
-use crate::scene::PassageText;
-use crate::task_result::result_of;
+use crate::task::{Advice, Solution, Unmet, takes_step};
 
-/// How long a verdict stays cached while no request begins or ends. It must expire eventually, because a write can be
-/// lost even when all clients are idle.
-const VERDICT_LIFETIME: Span = Span::from_ms(100);
-/// If judging a history takes longer than this many events, its guarantees stay undecided, so that no frame blocks.
-const JUDGING_EVENTS_MAX: u64 = 100_000;
+/// The most work of a run that is played again to get the narrator's words for its result.
+const NARRATION_WORK_MAX: u64 = 50_000;
+
+/// What has happened in a run. Advice stays valid as long as this doesn't change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct RunPhase {
+    inputs: usize,
+    waiting_clients: usize,
+    has_rounds_left: bool,
+}
+
+impl RunPhase {
+    fn of(player: &Player) -> Self {
+        let clients = player.config().client_ids();
+        let nodes = clients.filter_map(|client| player.world().node(client).as_client());
+        Self {
+            inputs: player.inputs_done(),
+            waiting_clients: nodes.filter(|client| !client.is_idle()).count(),
+            has_rounds_left: path::has_rounds_left(player),
+        }
+    }
+}
 
 impl Playthrough {
     /// Checks the goals of the current task, and records either the success or the reason why it isn't done yet.
@@ -38,8 +44,7 @@ impl Playthrough {
         if self.scene.header.shows_path && path::has_rounds_left(player) {
             return Changes::default();
         }
-        let passage = &self.scene.parts[self.part].passages[self.passage];
-        let PassageText::Task(task) = &passage.text else {
+        let Some(solution) = &self.scene.parts[self.part].solution else {
             return Changes::default();
         };
 
@@ -48,151 +53,134 @@ impl Playthrough {
         self.was_won |= self.success.is_some();
         self.must_recheck_goals = false;
 
-        let mut success = None;
-        let mut feedback = None;
-        if let Some(goal) = self.goal_checker.unmet_goal(&task.goals, player) {
-            // A scene that only shows the path of a request is not a challenge, so the reader can't fail at it.
-            let explains_misses = self.has_tried(player) && !self.scene.header.shows_path;
-            if explains_misses && !self.goal_checker.is_undecided(goal, player) {
-                feedback = self.feedback_on(goal, player);
-            }
-        } else {
-            success = self.success.or(Some(Success::Reader));
-            self.choose_result(player);
-        }
+        // A scene that only shows the path of a request is not a challenge, so the reader can't fail at it.
+        let explains_misses = self.has_tried(player) && !self.scene.header.shows_path;
+        let task_start = self.current_passage().from;
+        let Some(unmet) = solution.unmet(&mut self.goal_checker, player) else {
+            let success = self.success.unwrap_or(Success::Reader);
+            self.success = Some(success);
+            self.feedback = None;
+            self.choose_result(Success::Reader, player);
+            return Changes::PLAYBACK;
+        };
+        let gives_feedback = explains_misses && unmet != Unmet::Undecided;
+        let miss = miss::explain(unmet, task_start, self.was_won, player);
 
-        if success.is_none() && self.success.is_none() && self.feedback == feedback {
+        let has_new_hint = self.wants_hint && self.update_advice(player);
+        let feedback = if gives_feedback {
+            self.feedback_on(miss, player)
+        } else {
+            None
+        };
+        if self.success.is_none() && self.feedback == feedback && !has_new_hint {
             return Changes::default();
         }
-        self.success = success;
+        self.success = None;
         self.feedback = feedback;
         Changes::PLAYBACK
     }
 
     /// Whether the reader has made an attempt. A change of a setting is one only if the solution needs it.
     fn has_tried(&self, player: &Player) -> bool {
-        let part = self.current_part();
-        let setup = &part.passages[self.passage - 1].recording;
-        let has_own_inputs = player.recording().inputs().len() > setup.inputs().len();
-        self.has_acted && (has_own_inputs || self.was_won || part.last().recording.config != setup.config)
+        let Some(solution) = self.solution() else { return false };
+        let has_own_inputs = player.recording().inputs().len() > solution.setup_len;
+        self.has_acted && (has_own_inputs || self.was_won || solution.changes_setting())
     }
 
-    /// Chooses the words for the task, which has just been completed.
-    pub(super) fn choose_result(&mut self, player: &Player) {
+    /// Chooses the words for the task, which the moves of `winner` have just completed.
+    pub(super) fn choose_result(&mut self, winner: Success, player: &Player) {
         let part = &self.scene.parts[self.part];
-        let Some(task) = part.task() else { return };
-        // If the solution changes a setting, the author's words are meant for any setting that wins.
-        let authors_config = &part.last().recording.config;
-        let is_about_settings = *authors_config != part.passages[0].recording.config;
-        let mut holds = |condition: &Statement| {
-            let unmet = self.goal_checker.unmet_goal(slice::from_ref(condition), player);
-            unmet.is_none()
+        let (Some(task), Some(solution)) = (part.task(), &part.solution) else {
+            return;
         };
-        let only_config = (!is_about_settings).then_some(authors_config);
-        self.result = Some(result_of(task, player.config(), only_config, &mut holds).into());
+        let authors_words = match winner {
+            Success::Author => Some(solution.own_result(task, &mut self.goal_checker, player)),
+            Success::Reader => solution.result(task, &mut self.goal_checker, player),
+        };
+        self.result = Some(match authors_words {
+            Some(words) => words.into(),
+            None => narrate_last_action(solution, player).unwrap_or_default(),
+        });
         self.has_played_on = false;
     }
 
-    /// Says why `goal` doesn't hold, unless the reader has done everything right so far, and only a request is missing.
-    fn feedback_on(&self, goal: &Statement, player: &Player) -> Option<Feedback> {
-        let solution = self.solution();
-        let progress = self.progress(&solution, player);
-        if let Statement::ExpectLast { client, .. } = goal
-            && progress.is_on_track
-            && !self.was_won
+    /// Praises a reader who only has to send one more request. Otherwise, says what is missing.
+    fn feedback_on(&mut self, miss: Option<String>, player: &Player) -> Option<Feedback> {
+        if self.was_won {
+            return miss.filter(|_| !self.tells_round(player)).map(Feedback::Miss);
+        }
+        let (remaining, is_on_track) = self.solution()?.remaining_steps(player);
+        let is_close = is_on_track && remaining.len() <= 1;
+        // While rounds play, it is too early to say that the reader has missed the goal.
+        if !is_close && self.tells_round(player) {
+            return None;
+        }
+        if !is_close && RunPhase::of(player).waiting_clients > 0 {
+            return miss.map(Feedback::Miss);
+        }
+
+        self.update_advice(player);
+        let advice = self.advice(player)?;
+        if let Advice::Plan(steps) = &advice
+            && is_on_track
         {
-            let is_waiting = player
-                .last_operation_of(*client)
-                .is_some_and(|last| last.ended.is_none());
-            match progress.remaining {
-                [] if is_waiting => return None,
-                [last @ Input::Call { client: caller, .. }] if caller == client => {
-                    return self.instruction(last, player).map(Feedback::NextStep);
+            match &steps[..] {
+                [] => return None,
+                [last] if matches!(last.inputs[0], Input::Call { .. }) => {
+                    return last.instruction(player).map(Feedback::NextStep);
                 }
                 _ => {}
             }
         }
-        // While rounds play, it is too early to say that the reader has missed the goal.
         if self.tells_round(player) {
             return None;
         }
-        miss::explain(goal, self.current_passage().from, self.was_won, player).map(Feedback::Miss)
+        match advice {
+            Advice::DeadEnd => Some(Feedback::DeadEnd(miss::with_dead_end(miss))),
+            _ => miss.map(Feedback::Miss),
+        }
     }
-}
 
-/// Checks goals against one run as it grows. If the run is replaced, create a new checker.
-#[derive(Default)]
-pub struct GoalChecker {
-    observed: Observations,
-    /// How many trace entries have been added to `observed`.
-    entries_read: usize,
-    judge: Option<Judge>,
-    /// For each guarantee that was checked recently, whether it holds. `None` means that the check was undecided.
-    verdicts: Vec<(Guarantee, Option<bool>)>,
-    /// When `verdicts` was last cleared.
-    cached_at: Time,
-    /// The number of calls and returns in the history when `verdicts` was last cleared.
-    cached_events: usize,
-}
-
-impl GoalChecker {
-    /// Returns a goal that doesn't currently hold, or `None` if all of them do.
-    pub fn unmet_goal<'a>(&mut self, goals: &'a [Statement], player: &Player) -> Option<&'a Statement> {
-        // Start over if the run has been rewound.
-        if player.entry_count() < self.entries_read {
-            *self = Self::default();
-        }
-        for entry in player.entries_from(self.entries_read) {
-            self.observed.add(entry);
-        }
-        self.entries_read = player.entry_count();
-
-        let state = RunState {
-            config: player.config(),
-            names: player.names(),
-            world: player.world(),
-            observed: &self.observed,
-            last_operation: &|client| player.last_operation_of(client),
-        };
-        if let Some(goal) = goals.iter().find(|goal| state.check(goal).is_err()) {
-            return Some(goal);
-        }
-
-        // Check the goals that are about guarantees, which `RunState::check` skips. They come last because they take
-        // longest.
-        goals.iter().find(|goal| match goal {
-            Statement::ExpectVerdict { guarantee, holds } => self.verdict(*guarantee, player) != Some(*holds),
+    /// Finds the advice for the current moment, unless it is known. Returns whether it wasn't.
+    pub(super) fn update_advice(&mut self, player: &Player) -> bool {
+        let phase = RunPhase::of(player);
+        let is_known = self.advice.as_ref().is_some_and(|(known, _)| *known == phase);
+        match &self.scene.parts[self.part].solution {
+            Some(solution) if self.has_acted && !is_known && !player.is_seeking() => {
+                self.advice = Some((phase, solution.advice(&mut self.goal_checker, player)));
+                true
+            }
             _ => false,
-        })
+        }
     }
 
-    /// Whether `goal` is about a guarantee whose check gave no verdict, so that the goal may hold after all.
-    pub(super) fn is_undecided(&mut self, goal: &Statement, player: &Player) -> bool {
-        matches!(goal, Statement::ExpectVerdict { guarantee, .. } if self.verdict(*guarantee, player).is_none())
+    /// Returns what the reader should do next, if that has been found since her last action.
+    pub(super) fn advice(&self, player: &Player) -> Option<Advice> {
+        if !self.has_acted {
+            return Some(self.solution()?.first_advice());
+        }
+        let (phase, advice) = self.advice.as_ref()?;
+        (phase.inputs == player.inputs_done()).then(|| advice.clone())
+    }
+}
+
+/// Returns what the reader's last action leads to, and why. Returns `None` if the run is too long to find out, or if
+/// that action is a request that has nothing to do with the task.
+fn narrate_last_action(solution: &Solution, player: &Player) -> Option<String> {
+    let (_, action) = player.past_inputs().last()?;
+    let is_request = matches!(action, Input::Call { .. });
+    let is_aside = is_request && !solution.inputs().iter().any(|step| takes_step(action, step));
+    if is_aside || solution.has_traffic() || player.work() > NARRATION_WORK_MAX {
+        return None;
     }
 
-    /// Returns whether `guarantee` holds so far, or `None` if a quick check can't decide.
-    fn verdict(&mut self, guarantee: Guarantee, player: &Player) -> Option<bool> {
-        let run = player.checked_run()?;
-        if run.events != self.cached_events || player.now() >= self.cached_at + VERDICT_LIFETIME {
-            self.verdicts.clear();
-            self.cached_at = player.now();
-            self.cached_events = run.events;
-        }
-        if let Some((_, holds)) = self.verdicts.iter().find(|(judged, _)| *judged == guarantee) {
-            return *holds;
-        }
-
-        if judging_events(run.history) > JUDGING_EVENTS_MAX {
-            return None;
-        }
-        let judge = self.judge.get_or_insert_with(|| Judge::new(player.config()));
-        let holds = match judge.judge_only(guarantee, &run, Budget::QUICK)?.verdict {
-            Verdict::Holds => Some(true),
-            Verdict::Broken(_) => Some(false),
-            Verdict::Undecided(_) => None,
-        };
-        self.verdicts.push((guarantee, holds));
-        holds
-    }
+    // The narrator knows the ending of an action only after its rounds, which the scene may not even play.
+    let mut copy = player.beside(player.recording().clone());
+    copy.finish_seek();
+    copy.set_following(Following::Rounds);
+    let _changes = copy.apply(Command::SkipRounds).ok()?;
+    copy.continue_seek_within(NARRATION_WORK_MAX);
+    copy.lesson()?;
+    let narration = copy.narration()?;
+    Some(format!("{} {}", narration.headline, narration.about(&[Topic::Cause])))
 }

@@ -3,17 +3,18 @@
 //! A reader who hasn't started on a task may need a prompt. On the other hand, an explanation that appears too early
 //! would give away the solution to a task or the answer to a question.
 
-use std::iter;
-
 use kvs_draw::stage::StageOptions;
 use kvs_player::Player;
 use kvs_sim::{Input, Links};
 
+use super::miss::START_OVER;
 use super::{PassageState, Playthrough, Success};
 use crate::prompt::Prompt;
 use crate::scene::{Passage, PassageText};
-use crate::solution::{Progress, instruction, takes_step};
+use crate::task::{Advice, takes_step};
 use crate::words::sentence;
+
+const NO_ADVICE: &str = "If the goal stays out of reach, start over.";
 
 impl Playthrough {
     /// Whether the run is paused at the start of a task, waiting for the reader's first action.
@@ -89,59 +90,41 @@ impl Playthrough {
             .any(|(moment, input)| moment.time >= *from && splits_cluster(input))
     }
 
-    /// Returns the next step of the author's solution to the open task, unless the reader has done something else,
-    /// or must change a setting.
+    /// Returns the next input on a way to win the open task, if one is known.
     pub fn next_step(&self, player: &Player) -> Option<Input> {
-        if !self.is_task_open() || self.needs_other_setting(player) {
-            return None;
-        }
-        let solution = self.solution();
-        let progress = self.progress(&solution, player);
-        let step = progress.remaining.first()?;
-        (progress.is_on_track || !self.has_acted).then(|| step.clone())
-    }
-
-    /// Words a step of the solution as an [`instruction`]. A write is named after its button, if that has a label.
-    pub(super) fn instruction(&self, step: &Input, player: &Player) -> Option<String> {
-        if let Input::Call { client, call } = step
-            && call.op.is_write()
-            && let options = self.scene.stage_options(player, &mut iter::empty())
-            && let Some((_, button)) = options
-                .buttons_of(*client)
-                .find(|(_, button)| button.call.op == call.op)
-            && let Some(label) = &button.label
-        {
-            return Some(format!("press {}'s button “{label}”", player.names().name(*client)));
-        }
-        instruction(step, player.names())
-    }
-
-    /// Returns a hint for the open task: at first the author's, and then the next step of her solution.
-    pub fn hint(&self, player: &Player) -> Option<String> {
         if !self.is_task_open() {
             return None;
         }
-        let authors = Prompt::parse(self.text_above().task?).hint;
-        let step = if self.needs_other_setting(player) {
-            Some("change a setting".into())
-        } else {
-            self.next_step(player).and_then(|step| self.instruction(&step, player))
-        };
-        let step = step.map(|step| sentence(&step));
-        if self.has_acted {
-            step.or(authors)
-        } else {
-            authors.or(step)
+        Some(self.advice(player)?.next_step()?.input(player))
+    }
+
+    /// Whether the reader can ask for a hint.
+    pub fn has_hint(&self) -> bool {
+        self.is_task_open() && self.solution().is_some()
+    }
+
+    /// Returns the hint if the reader has asked for it: at first the author's, and then one for where the reader is.
+    pub fn hint(&self, player: &Player) -> Option<String> {
+        if !self.wants_hint || !self.has_hint() {
+            return None;
         }
+        let authors = Prompt::parse(self.text_above().task?).hint;
+        let advice = self.advice(player).and_then(|advice| describe(&advice, player));
+        let hint = if self.has_acted {
+            advice.or(authors)
+        } else {
+            authors.or(advice)
+        };
+        Some(hint.unwrap_or_else(|| NO_ADVICE.into()))
     }
 
     /// Offers the kinds of faults that the open task needs, and marks one move. At first, that is the first request of
     /// the solution, which gives away no trick. After a hint, it is the next step.
     pub(super) fn with_guidance(&self, mut options: StageOptions, player: &Player) -> StageOptions {
-        if !self.is_task_open() {
+        let Some(solution) = self.solution().filter(|_| self.is_task_open()) else {
             return options;
-        }
-        options.authors_moves = self.solution();
+        };
+        options.authors_moves = solution.inputs();
         let is_request = |input: &&Input| matches!(input, Input::Call { .. });
         if self.wants_hint {
             options.marked_move = self.next_step(player);
@@ -156,37 +139,17 @@ impl Playthrough {
         options
     }
 
-    /// Returns the hint if the reader has asked for it.
-    pub(crate) fn shown_hint(&self, player: &Player) -> Option<String> {
-        if self.wants_hint { self.hint(player) } else { None }
-    }
-
-    /// Returns the inputs of the author's solution to the current passage.
-    pub(super) fn solution(&self) -> Vec<Input> {
-        let inputs = self.current_passage().recording.inputs().iter();
-        inputs
-            .skip(self.inputs_before_passage())
-            .map(|(_, input)| input.clone())
-            .collect()
-    }
-
-    /// Returns how far the reader has come in `solution`.
-    pub(super) fn progress<'a>(&self, solution: &'a [Input], player: &Player) -> Progress<'a> {
-        let actions = player.past_inputs().iter().skip(self.inputs_before_passage());
-        Progress::new(solution, actions.map(|(_, input)| input))
-    }
-
-    /// Whether the author's solution changes a setting, and the reader has yet to change any.
-    fn needs_other_setting(&self, player: &Player) -> bool {
-        let setup = &self.current_part().passages[self.passage - 1].recording.config;
-        self.current_passage().recording.config != *setup && player.config() == setup
-    }
-
-    fn inputs_before_passage(&self) -> usize {
-        self.current_part().passages[self.passage - 1].recording.inputs().len()
-    }
-
     fn is_task_open(&self) -> bool {
         self.state == PassageState::ReadersTurn && self.success.is_none()
+    }
+}
+
+fn describe(advice: &Advice, player: &Player) -> Option<String> {
+    match advice {
+        Advice::Plan(steps) if steps.is_empty() => Some("Let the run play on.".into()),
+        Advice::Plan(_) | Advice::Guess(_) => Some(sentence(&advice.next_step()?.instruction(player)?)),
+        Advice::ChangeSetting => Some("Change a setting.".into()),
+        Advice::DeadEnd => Some(format!("The usual way won't work now. {START_OVER}")),
+        Advice::None => None,
     }
 }

@@ -9,21 +9,69 @@ use kvs_process::model::{DisplayValues, KVSOperation, KVSResponse, Key, Outcome,
 use kvs_process::process::NodeId;
 use kvs_process::store::Guarantee;
 use kvs_process::time::Time;
+use kvs_sim::Input;
 use kvs_sim::schedule::{ExpectedOutcome, Statement};
+use kvs_sim::world::Moment;
+
+use crate::task::{Fault, Unmet};
 
 const CONFIRMED: &str = "a confirmation";
 const REFUSED: &str = "a refusal";
+pub(super) const START_OVER: &str = "Go back, or start over.";
 
-/// Returns a sentence about a goal that doesn't hold, or `None` if there is no wording for this case.
+/// Says why a task isn't won, or returns `None` if there is no wording for this case.
 ///
 /// `was_won` says that the reader has already completed the task with another setting. The sentence then only states
 /// what happened, without a reminder of the goal.
-pub(super) fn explain(goal: &Statement, task_start: Time, was_won: bool, player: &Player) -> Option<String> {
-    let Shortfall { fact, goal } = find_shortfall(goal, task_start, player)?;
+pub(super) fn explain(unmet: Unmet<'_>, task_start: Time, was_won: bool, player: &Player) -> Option<String> {
+    let name = |node: NodeId| player.names().name(node);
+    let Shortfall { fact, goal } = match unmet {
+        Unmet::Goal(goal) => find_shortfall(goal, task_start, player)?,
+        Unmet::Undecided => return None,
+        Unmet::TooEarly(node, input) => too_early(node, input, player),
+        Unmet::NoRequest(client) => Shortfall::new(format!("{} hasn't sent a request", name(client))),
+        Unmet::NoWrite(client) => Shortfall::with_goal(
+            format!("{} has read before the write", name(client)),
+            "to read after it",
+        ),
+        Unmet::Down(server) => Shortfall::with_goal(format!("{} is down", name(server)), "to have it agree, too"),
+        Unmet::Unseen(client) => Shortfall::with_goal(
+            "The guarantee is broken for another client".into(),
+            &format!("to break it for {}", name(client)),
+        ),
+        Unmet::OtherFault => Shortfall::with_goal("You have caused a fault".into(), "to get there by load alone"),
+        Unmet::Slider(number) => Shortfall::new(format!("The slider isn't back at {number}")),
+    };
     Some(match goal {
         Some(goal) if !was_won => format!("{fact}, but the goal is {goal}."),
         _ => format!("{fact}."),
     })
+}
+
+/// Adds to an explanation that the reader can't go on from here.
+pub(super) fn with_dead_end(miss: Option<String>) -> String {
+    miss.map_or(START_OVER.into(), |miss| format!("{miss} {START_OVER}"))
+}
+
+/// Says that a client's answer, or a server's mark, came before an input of the reader. That input may be a
+/// mistake, so it isn't called a goal.
+fn too_early(node: NodeId, input: &Input, player: &Player) -> Shortfall {
+    let name = |node: NodeId| player.names().name(node);
+    let event = match (input, Fault::of(input)) {
+        (Input::Crash(server), _) => format!("the crash of {}", name(*server)),
+        (_, Some(Fault::Cut)) => "the last cut".into(),
+        (_, Some(Fault::Load)) => "the last change of the load".into(),
+        _ => "the last fault".into(),
+    };
+    let has_asked = |(_, input): &(Moment, Input)| matches!(input, Input::Call { client, .. } if *client == node);
+    if player.past_inputs().iter().any(has_asked) && !player.recording().has_traffic(player.now()) {
+        let client = name(node);
+        Shortfall::new(format!(
+            "{client} has asked before {event}, so that request doesn't count"
+        ))
+    } else {
+        Shortfall::new(format!("That has happened before {event}, so it doesn't count"))
+    }
 }
 
 /// How a run falls short of a goal: what happened, and what should have happened.

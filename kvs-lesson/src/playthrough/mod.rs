@@ -37,7 +37,7 @@ pub use actions::SceneAction;
 pub use controls::slider_clock_offset;
 pub use diagram::RunDiagram;
 pub use experiment::{ExperimentAction, RuleExperiment, SearchState};
-pub use goals::GoalChecker;
+use goals::RunPhase;
 use kvs_player::order::OrderGame;
 use kvs_search::moves::Move;
 use kvs_sim::Input;
@@ -47,6 +47,7 @@ pub use texts::{TextAbove, TextBelow};
 
 use crate::puzzle::Attempt;
 use crate::scene::{Passage, PassageText, Scene, ScenePart};
+use crate::task::{Advice, GoalChecker, Solution};
 
 /// A reader's progress through a scene.
 pub struct Playthrough {
@@ -79,6 +80,8 @@ pub struct Playthrough {
     /// The reader's actions during the current seek, which take effect at its destination.
     early_actions: Vec<Vec<Input>>,
     goal_checker: GoalChecker,
+    /// What the reader should do next, with the state of the run for which that was found.
+    advice: Option<(RunPhase, Advice)>,
     /// Whether the run has been replaced, for example after a setting changed, so that a success may no longer hold.
     must_recheck_goals: bool,
     experiment: Option<RuleExperiment>,
@@ -121,6 +124,8 @@ pub enum Feedback {
     NextStep(String),
     /// This sentence says what is missing.
     Miss(String),
+    /// These sentences say what is missing, and that the author's solution no longer works from here.
+    DeadEnd(String),
 }
 
 /// The ordering game that is shown in place of the stage.
@@ -168,6 +173,7 @@ impl Playthrough {
             slider_positions: vec![None; scene.header.controls.len()],
             early_actions: Vec::new(),
             goal_checker: GoalChecker::default(),
+            advice: None,
             must_recheck_goals: false,
             experiment: RuleExperiment::new(&scene),
             attack: Vec::new(),
@@ -251,6 +257,10 @@ impl Playthrough {
 
     fn is_at_task(&self) -> bool {
         matches!(self.current_passage().text, PassageText::Task(_))
+    }
+
+    fn solution(&self) -> Option<&Solution> {
+        self.current_part().solution.as_ref()
     }
 
     fn attempt(&self) -> Option<&Attempt> {

@@ -13,8 +13,9 @@ use kvs_player::{Changes, Command, CommandError, Following, Player};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 
-use super::{GoalChecker, PassageState, Playthrough, Success};
+use super::{PassageState, Playthrough, Success};
 use crate::scene::{FIRST_PASSAGE, Passage, PassageText};
+use crate::task::GoalChecker;
 
 impl Playthrough {
     /// Starts the scene from the beginning, unless it has already begun.
@@ -137,6 +138,7 @@ impl Playthrough {
         recording.swap_tail(kept, Vec::new());
         self.success = None;
         self.feedback = None;
+        self.advice = None;
         self.goal_checker = GoalChecker::default();
         pause_at(&recording, time, player)
     }
@@ -229,7 +231,7 @@ impl Playthrough {
 
         if self.passage == self.current_part().last_index() {
             self.success = self.has_task().then_some(Success::Author);
-            self.choose_result(player);
+            self.choose_result(Success::Author, player);
             self.state = if self.has_task() {
                 PassageState::ReadersTurn
             } else {

@@ -4,11 +4,12 @@
 //! plays at the player's speed, unless the scene sets a fixed one. For readers who prefer reduced motion, nothing is
 //! animated: the run jumps to the end of the passage, or to the next [quiet](Player::is_quiet) moment.
 
-use kvs_player::{Changes, Command, CommandError, Player, Speed};
+use kvs_player::{Changes, Command, CommandError, Player};
 use kvs_process::time::Span;
 
 use super::{PassageState, Playthrough, path};
 use crate::scene::Passage;
+use crate::task::fixed_speed;
 
 /// With reduced motion, how much simulated time [`Playthrough::jump`] waits for something to happen.
 const JUMP_WAIT: Span = Span::from_secs(1);
@@ -77,18 +78,13 @@ impl Playthrough {
             }
             PassageState::ReadersTurn | PassageState::End if reduces_motion => self.jump(player),
             PassageState::ReadersTurn | PassageState::End => {
-                let span = match self.fixed_speed() {
+                let span = match fixed_speed(&self.scene.header) {
                     Some(speed) => speed.simulated_time(elapsed_ms),
                     None => player.simulated_time(elapsed_ms),
                 };
                 Ok(player.advance_by(span, has_time))
             }
         }
-    }
-
-    /// Returns the playback speed to use while the reader controls the run, if the scene sets one with a `speed` line.
-    fn fixed_speed(&self) -> Option<Speed> {
-        Speed::all().find(|speed| speed.label().strip_suffix('×') == self.scene.header.speed)
     }
 
     /// Advances the author's run by one frame, but not beyond the end of the passage.

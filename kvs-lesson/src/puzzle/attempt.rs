@@ -12,10 +12,8 @@ use kvs_explain::story::{Culprit, Story};
 use kvs_process::store::ClusterConfig;
 use kvs_search::moves::{MessageName, Move, MoveInput, Play};
 use kvs_sim::Fate;
-use kvs_sim::check::Property;
-use kvs_sim::schedule::Statement;
 
-use super::{Hint, Puzzle};
+use super::{Hint, Puzzle, PuzzleResult};
 
 /// The maximum number of moves in a run. Each move takes a little simulated time, so in a longer run, timers would
 /// start to fire by themselves.
@@ -66,7 +64,8 @@ pub struct Attempt {
     /// Whether the reader is stepping through the automatic moves that complete a win.
     is_ending: bool,
     story: Story,
-    is_won: bool,
+    /// The words for the run, if it reaches the goals.
+    result: Option<PuzzleResult>,
     /// The prefix of `play` that is shown.
     shown: Play,
     /// How many of the puzzle's introductory captions the reader has moved past.
@@ -100,7 +99,7 @@ impl Attempt {
             setup_len: 0,
             ending_start: 0,
             is_ending: false,
-            is_won: false,
+            result: None,
             hint: None,
             culprit_move: None,
         };
@@ -177,7 +176,12 @@ impl Attempt {
 
     /// Whether the whole run reaches the goals.
     pub fn is_won(&self) -> bool {
-        self.is_won
+        self.result.is_some()
+    }
+
+    /// Returns the words for the whole run, if it reaches the goals.
+    pub fn result(&self) -> Option<&PuzzleResult> {
+        self.result.as_ref()
     }
 
     /// Whether the store's configuration differs from the author's, which the puzzle's texts describe.
@@ -187,7 +191,7 @@ impl Attempt {
 
     /// Whether the reader's moves won with an earlier configuration, but don't win with the current one.
     pub fn is_repelled(&self) -> bool {
-        !self.is_won && self.culprit_move.is_some()
+        !self.is_won() && self.culprit_move.is_some()
     }
 
     /// Returns the step in which the store goes wrong in a winning run. If the attack is [repelled](Self::is_repelled),
@@ -215,7 +219,7 @@ impl Attempt {
     pub fn can_move(&self) -> bool {
         let shown = self.shown.moves().len();
         // An attack that has failed is shown like one that has won: with all of the picture for its moves.
-        let is_over = (self.is_won || self.is_repelled()) && shown >= self.ending_start;
+        let is_over = (self.is_won() || self.is_repelled()) && shown >= self.ending_start;
         self.caption().is_none() && (self.setup_len..MOVES_MAX).contains(&shown) && !is_over
     }
 
@@ -311,7 +315,7 @@ impl Attempt {
     /// that follow.
     fn adopt(&mut self, next: &Play) {
         self.replace_moves(next.moves().skip(self.setup_len).cloned().collect());
-        if self.is_won {
+        if self.is_won() {
             self.show_ending(self.ending_start);
         }
     }
@@ -331,32 +335,14 @@ impl Attempt {
         self.ending_start = play.moves().len();
         self.play = self.puzzle.with_ending(&play).unwrap_or(play);
 
-        self.is_won = self.puzzle.is_won(&self.play);
-        self.story = self.build_story();
-        if self.is_won {
+        let is_won = self.puzzle.is_won(&self.play);
+        self.story = self.puzzle.story(&self.play, self.setup_len, is_won);
+        let culprit = self.story.culprit.as_ref().map(|culprit| culprit.node);
+        self.result = is_won.then(|| self.puzzle.result(&self.play, self.setup_len, culprit));
+        if is_won {
             self.culprit_move = self.find_culprit_move();
         }
         self.show_latest();
-    }
-
-    fn build_story(&self) -> Story {
-        let story = self.play.story(self.setup_len);
-
-        // `Play::story` only checks the guarantees that the store claims. If the reader has won by breaking some
-        // other guarantee, it sees no failure and blames no step. In that case, rebuild the story with an explicit time
-        // of failure.
-        let broken = self.puzzle.task.goals.iter().find_map(|goal| match *goal {
-            Statement::ExpectVerdict { guarantee, holds, .. } if !holds => Some(Property::Goal(guarantee)),
-            _ => None,
-        });
-        if let Some(property) = broken
-            && self.is_won
-            && story.culprit.is_none()
-        {
-            let failure = (self.play.runner().now(), property);
-            return self.play.story_with_failure(self.setup_len, Some(failure));
-        }
-        story
     }
 
     fn find_culprit_move(&self) -> Option<CulpritMove> {

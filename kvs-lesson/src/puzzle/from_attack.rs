@@ -4,7 +4,7 @@
 //! the timers and the requests that the attack itself uses.
 
 use kvs_process::store::Names;
-use kvs_search::moves::{MoveInput, Play};
+use kvs_search::moves::{Move, MoveInput, Play};
 use kvs_sim::Input;
 use kvs_sim::schedule::{AllowedMove, SceneButton, SceneHeader, Statement, Task, TimerButton, puzzle_statement};
 
@@ -58,7 +58,7 @@ impl Puzzle {
         }
         header.allowed_moves = allowed_moves(solved, &[]);
         header.buttons = request_buttons(solved);
-        header.buttons.extend(action_buttons(solved));
+        header.buttons.extend(action_buttons(&self.solution, solved));
     }
 }
 
@@ -125,11 +125,11 @@ fn request_buttons(attack: &Play) -> Vec<SceneButton> {
     buttons
 }
 
-/// Returns a button for each distinct move in `solved` that is neither a request nor a timer, such as a crash.
-fn action_buttons(solved: &Play) -> Vec<SceneButton> {
+/// Returns a button for each distinct move that is no request, timer or reboot, such as a crash without a restart.
+fn action_buttons(solution: &[Move], solved: &Play) -> Vec<SceneButton> {
     let names = Names::new(solved.runner().config());
     let mut buttons = Vec::new();
-    for made in solved.moves() {
+    for made in solution {
         let input = match &made.action {
             MoveInput::Input(Input::Call { .. } | Input::Fire { .. })
             | MoveInput::Message(..)

@@ -5,7 +5,8 @@
 //!
 //! A [`Puzzle`] is built from a [schedule](kvs_sim::schedule#puzzles) with the line `puzzle`, or from a failing run
 //! that a search has found. An [`Attempt`] holds a reader's progress. It relies on `offers` for the available moves,
-//! `hint` for advice, `ending` for the final moves that are made automatically, and `board` for the picture.
+//! `hint` for advice, `ending` for the final moves that are made automatically, `result` for the words of a win, and
+//! `board` for the picture.
 
 mod attempt;
 mod board;
@@ -13,12 +14,13 @@ mod ending;
 mod from_attack;
 mod hint;
 mod offers;
+mod result;
 
-use std::slice;
-
+use kvs_explain::story::Story;
 use kvs_process::store::{ClusterConfig, Figure, Names};
 use kvs_search::explore::{RunCheck, replay_checked};
 use kvs_search::moves::{Move, MoveInput, Play};
+use kvs_sim::check::Property;
 use kvs_sim::schedule::{
     Interpreter, LineError, LineProblem, RunLimits, RunState, SceneHeader, Schedule, Statement, Task,
 };
@@ -26,7 +28,7 @@ use kvs_sim::{Input, Runner};
 
 pub use self::attempt::{Attempt, Turn};
 pub use self::hint::Hint;
-use crate::task_result::result_of;
+pub use self::result::PuzzleResult;
 
 /// A starting position, a goal, the moves that are allowed, and a solution.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -146,16 +148,25 @@ impl Puzzle {
         all_hold(&self.task.goals, play)
     }
 
-    /// Returns the words for a run that has won.
-    pub fn result(&self, play: &Play) -> &str {
-        let mut holds = |condition: &Statement| all_hold(slice::from_ref(condition), play);
-        let authors = self.start(&self.config);
-        result_of(
-            &self.task,
-            play.runner().config(),
-            Some(authors.runner().config()),
-            &mut holds,
-        )
+    /// Returns a caption for each move of `play`, and the step that is to blame if it has won.
+    fn story(&self, play: &Play, setup_len: usize, is_won: bool) -> Story {
+        let story = play.story(setup_len);
+
+        // `Play::story` only checks the guarantees that the store claims. If the reader has won by breaking some
+        // other guarantee, it sees no failure and blames no step. In that case, rebuild the story with an explicit time
+        // of failure.
+        let broken = self.task.goals.iter().find_map(|goal| match *goal {
+            Statement::ExpectVerdict { guarantee, holds, .. } if !holds => Some(Property::Goal(guarantee)),
+            _ => None,
+        });
+        if let Some(property) = broken
+            && is_won
+            && story.culprit.is_none()
+        {
+            let failure = (play.runner().now(), property);
+            return play.story_with_failure(setup_len, Some(failure));
+        }
+        story
     }
 }
 

@@ -220,11 +220,11 @@ fn node_state(play: &Play, node: NodeId) -> String {
     format!("{:?}", play.runner().world().node(node))
 }
 
-fn same_link_and_kind(a: &MessageName, b: &MessageName) -> bool {
+pub(super) fn same_link_and_kind(a: &MessageName, b: &MessageName) -> bool {
     a.from == b.from && a.to == b.to && a.kind == b.kind
 }
 
-fn same_client_and_operation(a: &MoveInput, b: &MoveInput) -> bool {
+pub(super) fn same_client_and_operation(a: &MoveInput, b: &MoveInput) -> bool {
     let MoveInput::Input(Input::Call {
         client: client_a,
         call: call_a,

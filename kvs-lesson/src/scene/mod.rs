@@ -68,7 +68,7 @@ impl Scene {
     pub fn new(schedule: &Schedule, library: &Library) -> Result<Self, LineError> {
         let mut parts = Vec::new();
         for part in schedule.parts() {
-            parts.push(ScenePart::new(part, &schedule.header)?);
+            parts.push(ScenePart::new(part, &schedule.header, schedule.config.servers)?);
         }
         let games = order_games(schedule, parts[0].last())?;
         let puzzle = Puzzle::new(schedule)?.map(Rc::new);
@@ -112,7 +112,7 @@ impl Scene {
     pub fn stage_options(&self, player: &Player, cues: &mut dyn Iterator<Item = &Cue>) -> StageOptions {
         StageOptions {
             hidden: self.header.hidden.clone(),
-            buttons: self.request_buttons(player),
+            buttons: request_buttons(&self.header, self.parts[0].config().servers, player.config()),
             notes: latest_notes(cues),
             shows_quorums: self.header.shows_quorums,
             shows_clocks: self.header.shows_clocks,
@@ -123,24 +123,6 @@ impl Scene {
             is_scene: true,
             ..StageOptions::default()
         }
-    }
-
-    /// Returns the buttons that send a single request. Only these are drawn on the stage.
-    fn request_buttons(&self, player: &Player) -> Vec<RequestButton> {
-        let mut buttons = Vec::new();
-        for button in &self.header.buttons {
-            if let [Statement::Call { client, call, .. }] = &button.statements[..] {
-                // Clients are numbered after the servers, so their IDs shift if a fix or a setting changes the number
-                // of servers.
-                let client = NodeId(client.0 - self.parts[0].config().servers + player.config().servers);
-                buttons.push(RequestButton {
-                    client,
-                    call: call.clone(),
-                    label: button.label.clone(),
-                });
-            }
-        }
-        buttons
     }
 
     /// Returns the picture that stands for the scene if there is room for only one.
@@ -217,6 +199,23 @@ pub enum PictureSize {
     Usual,
     /// A figure or code.
     Tall,
+}
+
+/// Returns the buttons that send a single request. Only these are drawn on the stage.
+///
+/// Clients are numbered after the servers, so their IDs shift if `config` has other than `first_servers` servers.
+fn request_buttons(header: &SceneHeader, first_servers: u32, config: &ClusterConfig) -> Vec<RequestButton> {
+    let mut buttons = Vec::new();
+    for button in &header.buttons {
+        if let [Statement::Call { client, call, .. }] = &button.statements[..] {
+            buttons.push(RequestButton {
+                client: NodeId(client.0 - first_servers + config.servers),
+                call: call.clone(),
+                label: button.label.clone(),
+            });
+        }
+    }
+    buttons
 }
 
 /// Creates a game for each `order` line, from the operations that clients have made by the end of `passage`.

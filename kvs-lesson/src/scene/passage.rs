@@ -12,11 +12,12 @@ use kvs_process::time::Time;
 use kvs_search::explore::missing_violation;
 use kvs_sim::check::play_lines;
 use kvs_sim::schedule::{
-    Control, LineError, QuizAnswer, RunLimits, SceneHeader, Schedule, ScheduleOutcome, Statement, Task,
+    Control, LineError, Observations, QuizAnswer, RunLimits, SceneHeader, Schedule, ScheduleOutcome, Statement, Task,
 };
 use kvs_sim::{Recording, Runner};
 
-use super::Pace;
+use super::{Pace, request_buttons};
+use crate::task::{Solution, SolutionBuilder};
 
 /// The index of the first passage that the reader sees. Passage 0 is the setup.
 pub(crate) const FIRST_PASSAGE: usize = 1;
@@ -32,6 +33,8 @@ pub struct ScenePart {
     pub pace: Pace,
     /// The clients that make a request anywhere in the run.
     pub requesting_clients: Vec<NodeId>,
+    /// The solution to the task, unless there is none, or it is a puzzle.
+    pub(crate) solution: Option<Solution>,
 }
 
 /// A caption, a question or a task, together with the statements up to the next one.
@@ -114,16 +117,20 @@ pub enum CueEffect {
 
 impl ScenePart {
     /// Simulates one of a scene's runs, and starts a new passage at each caption, question or task.
-    pub(super) fn new(schedule: &Schedule, header: &SceneHeader) -> Result<Self, LineError> {
+    ///
+    /// `first_servers` is the number of servers for which the header was written.
+    pub(super) fn new(schedule: &Schedule, header: &SceneHeader, first_servers: u32) -> Result<Self, LineError> {
         let mut builder = PartBuilder::new(schedule, header);
-        let mut after_line = |statement: &Statement, runner: &Runner| builder.add(statement, runner);
+        let mut after_line = |statement: &Statement, runner: &Runner, observed: &Observations| {
+            builder.add(statement, runner, observed);
+        };
         let outcome = play_lines(RunLimits::BROWSER, schedule, &mut (), &mut after_line);
         if let Some(failure) = outcome.failure {
             return Err(failure);
         }
         match missing_violation(schedule, &outcome) {
             Some(failure) => Err(failure),
-            None => Ok(builder.finish(&outcome)),
+            None => Ok(builder.finish(&outcome, first_servers)),
         }
     }
 
@@ -166,6 +173,7 @@ struct PartBuilder<'a> {
     /// The passage that statements are added to. Until it is finished, its recording ends where the passage begins.
     current: Passage,
     last_question: Option<Question>,
+    solution: Option<SolutionBuilder>,
 }
 
 impl<'a> PartBuilder<'a> {
@@ -176,14 +184,21 @@ impl<'a> PartBuilder<'a> {
             finished: Vec::new(),
             current: Passage::empty_setup(schedule),
             last_question: None,
+            solution: None,
         }
     }
 
     /// Adds a statement that `runner` has just executed.
-    fn add(&mut self, statement: &Statement, runner: &Runner) {
+    fn add(&mut self, statement: &Statement, runner: &Runner, observed: &Observations) {
+        if let Some(solution) = &mut self.solution {
+            solution.add(statement, runner, observed);
+        }
         match statement.clone() {
             Statement::Say(caption) => self.start_passage(PassageText::Say(caption), runner),
-            Statement::Task(task) => self.start_passage(PassageText::Task(task), runner),
+            Statement::Task(task) => {
+                self.solution = (!task.is_puzzle).then(|| SolutionBuilder::new(&task, runner));
+                self.start_passage(PassageText::Task(task), runner);
+            }
             Statement::Ask { question, answers } => {
                 let question = Question {
                     text: question,
@@ -206,7 +221,7 @@ impl<'a> PartBuilder<'a> {
         self.finished.push(mem::replace(&mut self.current, next));
     }
 
-    fn finish(mut self, outcome: &ScheduleOutcome) -> ScenePart {
+    fn finish(mut self, outcome: &ScheduleOutcome, first_servers: u32) -> ScenePart {
         self.current.recording.clone_from(&outcome.recording);
         if self.finished.is_empty() {
             // The schedule has no captions, questions or tasks, so the whole run is in passage 0, which is never shown.
@@ -217,7 +232,10 @@ impl<'a> PartBuilder<'a> {
             self.current.plays_from = self.current.from;
         }
         self.finished.push(self.current);
+        let buttons = request_buttons(self.header, first_servers, &outcome.recording.config);
+        let solution = self.solution;
         ScenePart {
+            solution: solution.map(|solution| solution.finish(&outcome.recording, self.header, &buttons)),
             passages: self.finished,
             requesting_clients: outcome.recording.requesting_clients(),
             last_question: self.last_question,

@@ -6,7 +6,7 @@ use kvs_sim::words::counted;
 use super::{Mood, SceneWords};
 use crate::playthrough::{RunDiagram, Success};
 use crate::prompt::Prompt;
-use crate::puzzle::{Attempt, Puzzle};
+use crate::puzzle::{Attempt, Puzzle, PuzzleResult};
 
 impl SceneWords {
     /// Returns the words for the position that a puzzle shows. The goal stays in the headline, and the reason tells the
@@ -19,8 +19,10 @@ impl SceneWords {
         if attempt.is_repelled() {
             return repelled(diagram, attempt);
         }
-        if attempt.is_won() && !attempt.is_ending() {
-            return won(diagram, attempt, success);
+        if let Some(result) = attempt.result()
+            && !attempt.is_ending()
+        {
+            return won(diagram, attempt, result, success);
         }
 
         let words = Self::of_task(&puzzle.task.text);
@@ -89,10 +91,9 @@ fn setup_caption(puzzle: &Puzzle, index: usize) -> SceneWords {
     SceneWords::of_caption(&label, &puzzle.captions[index].text)
 }
 
-fn won(diagram: &RunDiagram, attempt: &Attempt, success: Option<Success>) -> SceneWords {
+fn won(diagram: &RunDiagram, attempt: &Attempt, result: &PuzzleResult, success: Option<Success>) -> SceneWords {
     let puzzle = attempt.puzzle();
-    let done = puzzle.result(attempt.play());
-    let mut words = SceneWords::of_success(&puzzle.task.text, done, success != Some(Success::Author));
+    let mut words = SceneWords::of_success(&puzzle.task.text, &result.text, success != Some(Success::Author));
     if success == Some(Success::Reader) {
         let par = puzzle.without_ending(&puzzle.solution).len();
         words.label += &format!(" You made {} (par is {par}).", counted(attempt.moves_made(), "move"));
@@ -100,6 +101,8 @@ fn won(diagram: &RunDiagram, attempt: &Attempt, success: Option<Success>) -> Sce
     // At the end, the picture circles the culprit.
     if attempt.has_next() {
         words.reason = diagram.status();
+    } else if result.is_partial {
+        words.add_reason(&diagram.status());
     }
     words
 }

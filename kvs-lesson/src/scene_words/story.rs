@@ -25,7 +25,7 @@ impl SceneWords {
             };
         }
         let mut words = arrange(scene, playthrough.text_above(), below);
-        if let Some(hint) = playthrough.shown_hint(player) {
+        if let Some(hint) = playthrough.hint(player) {
             return words.with_feedback(Mood::Hint, "Hint", &hint);
         }
         if playthrough.tells_round(player) && playthrough.keeps_authors_words() {
@@ -82,6 +82,9 @@ fn arrange(scene: &Scene, above: TextAbove<'_>, below: TextBelow<'_>) -> SceneWo
             words = words.with_feedback(Mood::Missed, "That setting changes the outcome.", miss);
         }
         Some(Feedback::Miss(miss)) => words = words.with_feedback(Mood::Missed, "Not yet.", miss),
+        Some(Feedback::DeadEnd(miss)) => {
+            words = words.with_feedback(Mood::Missed, "The usual way won't work now.", miss);
+        }
         None => {}
     }
 

@@ -5,7 +5,7 @@ use kvs_lesson::author::{FRAME_MS, SimulatedReader};
 use kvs_lesson::playthrough::{Feedback, SceneAction, Success};
 use kvs_sim::Input;
 
-use super::{GET, QUORUMS, R2, ROUNDS_MS, check_scene, cut_off_r3, open, win_quorum_task};
+use super::{GET, PUT, QUORUMS, R2, ROUNDS_MS, check_scene, cut_off_r3, open, win_quorum_task};
 
 // Controls are numbered in the order of their lines, and their positions from 0.
 const SETTING: usize = 0;
@@ -92,6 +92,8 @@ fn shows_outcome_of_request(reader: &SimulatedReader) -> bool {
 fn a_win_is_remembered_after_a_setting_has_undone_it() {
     let mut reader = open(&QUORUMS.replace("goal linearizable broken", "goal C2 1"));
     cut_off_r3(&mut reader);
+    reader.perform(PUT).unwrap();
+    reader.wait(ROUNDS_MS).unwrap();
     reader.perform(GET).unwrap();
     assert!(reader.watch(ROUNDS_MS, &mut SimulatedReader::has_won).unwrap());
 

@@ -38,7 +38,7 @@ fn cutting_the_link_to_tokyo_wins() {
     reader.act(Input::Cut(Links::pair(BERLIN, TOKYO))).unwrap();
     reader.perform(BOB_READS).unwrap();
 
-    assert!(reader.watch(10_000, &mut SimulatedReader::has_won).unwrap());
+    assert!(reader.watch(12_000, &mut SimulatedReader::has_won).unwrap());
 }
 
 /// Returns the answer to the reader's cut of the link from Berlin to `other`.
@@ -55,7 +55,9 @@ fn only_the_right_cut_is_acknowledged() {
     assert_eq!(feedback_on_cut(TOKYO), Some(Feedback::NextStep("let Bob read".into())));
     assert_eq!(
         feedback_on_cut(LIMA),
-        Some(Feedback::Miss("Bob hasn't sent a request.".into()))
+        Some(Feedback::DeadEnd(
+            "Bob hasn't sent a request. Go back, or start over.".into()
+        ))
     );
 }
 

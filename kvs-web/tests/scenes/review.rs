@@ -40,7 +40,7 @@ fn a_solution_without_a_button_for_its_request_is_rejected() {
 
 #[test]
 fn a_goal_that_holds_from_the_start_is_rejected() {
-    let scene = QUORUMS.replace("goal linearizable broken", "goal C1 ok");
+    let scene = QUORUMS.replace("goal linearizable broken", "goal R1 up");
 
     assert_rejected(&scene, "doing nothing wins");
 }

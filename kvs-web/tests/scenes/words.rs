@@ -49,7 +49,9 @@ fn a_hint_asks_for_a_setting_if_the_solution_needs_one() {
     let text = MERGE
         .replace("goal agree", "goal R1 x = 2")
         .replace("heal\n", "set values=lww\nheal\n");
-    let reader = open(&text);
+    let mut reader = open(&text);
+
+    reader.perform(SceneAction::Hint).unwrap();
 
     assert_eq!(reader.playthrough().hint(&reader.player).unwrap(), "Change a setting.");
     assert_eq!(reader.playthrough().next_step(&reader.player), None);

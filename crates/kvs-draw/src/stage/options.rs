@@ -176,18 +176,21 @@ impl RequestButton {
 
     /// Returns the request that a click would send at the player's current moment.
     pub fn input(&self, player: &Player) -> Input {
-        Input::Call {
-            client: self.client,
-            call: Arc::new(Call {
-                op: self.next_op(player),
-                to: self.call.to,
-            }),
-        }
+        self.input_after(player.past_inputs().iter().map(|(_, input)| input))
+    }
+
+    /// Returns the request that a click would send after these inputs.
+    pub fn input_after<'a>(&self, past: impl Iterator<Item = &'a Input>) -> Input {
+        Input::call(self.client, self.op_after(past), self.call.to)
     }
 
     /// Returns the operation for the next click. If the button has no fixed label and puts a number, that number counts
     /// up, so that each click writes a new value.
     pub fn next_op(&self, player: &Player) -> KVSOperation {
+        self.op_after(player.past_inputs().iter().map(|(_, input)| input))
+    }
+
+    fn op_after<'a>(&self, past: impl Iterator<Item = &'a Input>) -> KVSOperation {
         let (key, first) = match &self.call.op {
             KVSOperation::Put(key, value) if self.label.is_none() => (key, value),
             op => return op.clone(),
@@ -195,7 +198,7 @@ impl RequestButton {
 
         // Earlier clicks wrote their numbers in ascending order, so a single pass finds the first unused number.
         let mut value = first.clone();
-        for (_, input) in player.past_inputs() {
+        for input in past {
             if let Input::Call { call, .. } = input
                 && call.op.puts().contains(&(key, &value))
             {

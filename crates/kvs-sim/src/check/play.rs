@@ -7,7 +7,7 @@ use kvs_check::{Budget, Verdict};
 use super::{CheckedRun, Judge, Proof};
 use crate::Runner;
 use crate::schedule::{
-    ExpectedVerdict, Interpreter, LineError, LineProblem, RunLimits, Schedule, ScheduleOutcome, Statement,
+    ExpectedVerdict, Interpreter, LineError, LineProblem, Observations, RunLimits, Schedule, ScheduleOutcome, Statement,
 };
 use crate::world::Observer;
 
@@ -19,7 +19,7 @@ pub fn play(schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome
 
 /// Like [`play`], but with custom limits on the run.
 pub fn play_within(limits: RunLimits, schedule: &Schedule, observer: &mut dyn Observer) -> ScheduleOutcome {
-    play_lines(limits, schedule, observer, &mut |_, _| {})
+    play_lines(limits, schedule, observer, &mut |_, _, _| {})
 }
 
 /// Like [`play_within`], but also calls `after_line` after each statement.
@@ -27,7 +27,7 @@ pub fn play_lines(
     limits: RunLimits,
     schedule: &Schedule,
     observer: &mut dyn Observer,
-    after_line: &mut dyn FnMut(&Statement, &Runner),
+    after_line: &mut dyn FnMut(&Statement, &Runner, &Observations),
 ) -> ScheduleOutcome {
     let mut interpreter = Interpreter::new(schedule, observer).with_limits(limits);
     let mut judge = Judge::new(&schedule.config);
@@ -49,7 +49,7 @@ pub fn play_lines(
                 first_mismatch = check_verdict(expected, &mut judge, interpreter.runner(), budget);
             }
         }
-        after_line(&line.statement, interpreter.runner());
+        after_line(&line.statement, interpreter.runner(), interpreter.observations());
     }
 
     let mut outcome = interpreter.finish();

@@ -1,7 +1,7 @@
 //! The one thing that the zoo suggests to do next.
 
 use kvs_explain::{Narration, Topic, describe_pattern};
-use kvs_lesson::solution::instruction;
+use kvs_lesson::task::instruction;
 use kvs_sim::words::counted;
 use kvs_sim::{Input, Pattern};
 

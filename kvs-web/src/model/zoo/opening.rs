@@ -5,7 +5,7 @@
 //! buttons for requests and experiments.
 
 use kvs_draw::stage::{RequestButton, StageOptions};
-use kvs_lesson::solution::Progress;
+use kvs_lesson::task::{Progress, has_effect};
 use kvs_player::Player;
 use kvs_process::message::{Call, Caption};
 use kvs_process::model::{KVSOperation, ObjectType, Value};
@@ -161,10 +161,7 @@ impl Opening {
             return None;
         }
         // The reader may have taken the steps in another order.
-        let is_possible = |step: &&Input| match step {
-            Input::HealAll => player.world().cuts().next().is_some(),
-            step => player.sim().check(step).is_ok(),
-        };
+        let is_possible = |step: &&Input| player.sim().check(step).is_ok() && has_effect(step, player.world());
         match progress.remaining.iter().find(is_possible) {
             Some(step) => Some(TaskState::Open {
                 question: &task.text,

@@ -203,7 +203,8 @@ impl<'a> SceneView<'a> {
 
     /// Renders what a visitor of the front page can do after her attempt.
     fn ways_onward(&self) -> Html {
-        let has_missed = matches!(self.playthrough.text_below().feedback, Some(Feedback::Miss(_)));
+        let feedback = self.playthrough.text_below().feedback;
+        let has_missed = matches!(feedback, Some(Feedback::Miss(_) | Feedback::DeadEnd(_)));
         let onclick = self.on_action.reform(|_| SceneAction::Again);
         html! {
             if self.playthrough.is_finished() {

@@ -28,7 +28,7 @@ pub(super) struct SceneControls<'a> {
 impl SceneControls<'_> {
     /// Returns the standard controls. In a scene that plays in rounds, "Back" and "Next" go through those first.
     pub(super) fn standard(&self) -> Controls {
-        let Self { playthrough, run, .. } = self;
+        let playthrough = self.playthrough;
         let action = |is_possible: bool, action: SceneAction| -> Action {
             is_possible.then(|| self.on_action.reform(move |_| action.clone()))
         };
@@ -47,7 +47,7 @@ impl SceneControls<'_> {
                 on_seek: None,
             },
             start_over: action(true, SceneAction::Again),
-            hint: action(playthrough.hint(&run.player).is_some(), SceneAction::Hint),
+            hint: action(playthrough.has_hint(), SceneAction::Hint),
             show_me: action(playthrough.has_task(), SceneAction::ShowMe),
             views: Html::default(),
         }

@@ -7,7 +7,7 @@
 use alloc::string::{String, ToString};
 use alloc::vec::Vec;
 
-use kvs_process::data::{SortedMap, SortedSet};
+use kvs_process::data::SortedMap;
 use kvs_process::message::Message;
 use kvs_process::model::{DisplayValues, Key, Value};
 use kvs_process::process::{Mark, NodeId};
@@ -26,8 +26,8 @@ use crate::{Operation, TraceEntry, TraceEvent};
 /// The past events of a run that `expect mark` and `expect heard` lines are checked against.
 #[derive(Clone, Default)]
 pub struct Observations {
-    /// The notable events, such as "wins the election", that each node has reported.
-    marks: SortedSet<(NodeId, Mark)>,
+    /// The notable events, such as "wins the election", that each node has reported, with the latest time.
+    marks: SortedMap<(NodeId, Mark), Time>,
     /// The notifications that each client has received.
     notices: SortedMap<NodeId, Vec<String>>,
 }
@@ -37,11 +37,17 @@ impl Observations {
     pub fn add(&mut self, entry: &TraceEntry) {
         match &entry.event {
             TraceEvent::Marked { node, mark, .. } => {
-                self.marks.insert((*node, *mark));
+                self.marks.insert((*node, *mark), entry.time);
             }
             TraceEvent::ToOutside { node, message } => self.record_notice(*node, message),
             _ => {}
         }
+    }
+
+    /// Returns when a node has last reported the event with these words.
+    pub fn last_report(&self, node: NodeId, words: &str) -> Option<Time> {
+        let mut reports = self.marks.iter();
+        reports.find_map(|((reporter, mark), time)| (*reporter == node && mark.0 == words).then_some(*time))
     }
 
     fn record_notice(&mut self, client: NodeId, message: &Message) {
@@ -55,10 +61,10 @@ impl Observations {
 }
 
 impl Observer for Observations {
-    fn on_event(&mut self, _now: Time, event: WorldEvent<'_>) {
+    fn on_event(&mut self, now: Time, event: WorldEvent<'_>) {
         match event {
             WorldEvent::Marked { node, mark, .. } => {
-                self.marks.insert((node, mark));
+                self.marks.insert((node, mark), now);
             }
             WorldEvent::ToOutside { node, message } => self.record_notice(node, message),
             _ => {}
@@ -151,7 +157,7 @@ impl RunState<'_> {
         let marks: Vec<&str> = self
             .observed
             .marks
-            .iter()
+            .keys()
             .filter(|(reporter, _)| *reporter == node)
             .map(|(_, mark)| mark.0)
             .collect();

@@ -117,6 +117,11 @@ impl<'a> Interpreter<'a> {
         &self.runner
     }
 
+    /// Returns the marks and notifications of the run so far.
+    pub fn observations(&self) -> &Observations {
+        &self.observations
+    }
+
     /// Executes the next line. Returns `false` if no line is left or the run has failed.
     pub fn execute_next_line(&mut self, observer: &mut dyn Observer) -> bool {
         let Some(line) = self.peek_line() else { return false };

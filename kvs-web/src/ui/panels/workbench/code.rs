@@ -44,6 +44,9 @@ impl WorkbenchPanel {
 
     fn prompt(&self) -> &str {
         match self.tab {
+            WorkbenchTab::Scene if self.bench.origin() != TextOrigin::Start && !self.bench.is_lattice() => {
+                "While you attack, the servers run the starting code, not the code below."
+            }
             WorkbenchTab::Scene if self.bench.chapter().open > 0 => {
                 "You will write the marked lines. While you attack, the book supplies the other rules."
             }
