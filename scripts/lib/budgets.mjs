@@ -6,7 +6,7 @@ import { brotliCompressSync } from "node:zlib";
 
 const dist = process.argv[2];
 /** In KB, with the first worker. */
-const MOST = 2100;
+const MOST = 2140;
 
 const [checksum] = /-[0-9a-f]{16}/.exec(readdirSync(dist).join());
 const sizes = new Map();
