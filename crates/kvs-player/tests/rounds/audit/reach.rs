@@ -26,11 +26,13 @@ pub(super) const TEMPLATES: &[Template] = &[
         Some(servers.all(|server| absence(audit.player.world(), client, server) == Some(Absence::BehindWall)))
     }),
     ("* can't reach *, because a wall separates them.", |audit, parts| {
-        let (from, to) = (audit.ask_as(parts[0])?, audit.node(parts[1])?);
+        let from = audit.ask_as(parts[0])?;
+        let to = audit.node(parts[1])?;
         Some(audit.are_absent(parts[1], Absence::BehindWall)? && audit.gets_through_after_repair(from, to)?)
     }),
     ("* can't reach *, because *.", |audit, parts| {
-        let (from, to) = (audit.ask_as(parts[0])?, audit.node(parts[1])?);
+        let from = audit.ask_as(parts[0])?;
+        let to = audit.node(parts[1])?;
         Some(parts[2].contains(parts[1]) && audit.clause_holds(parts[2]) && audit.gets_through_after_repair(from, to)?)
     }),
     ("For a write, * only tries *, and *.", |audit, parts| {
