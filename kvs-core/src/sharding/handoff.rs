@@ -4,8 +4,7 @@
 //! acknowledges them, and deletes a key once all its owners have it. *Stray* keys, which reach the wrong shard in a
 //! late handoff or in gossip, are passed on in the same way.
 //!
-//! This file adds both sides of a handoff to [`Sharding`]. The [parent module](super) explains views, epochs and lost
-//! shards.
+//! This file adds both sides of a handoff to [`Sharding`]. The [parent module](super) explains views and epochs.
 
 use alloc::sync::Arc;
 use alloc::vec::Vec;
@@ -55,8 +54,10 @@ impl Sharding {
             .view()
             .shards
             .iter()
-            .filter(|shard| self.waiting_for.contains(&shard.name));
-        for node in old_owners.flat_map(|shard| shard.nodes.iter()) {
+            .filter(|shard| self.waiting_for.contains(&shard.name) && !self.is_lost_source(&shard.name));
+        let mut senders = self.possible_holders();
+        senders.extend(old_owners.flat_map(|shard| shard.nodes.iter().copied()));
+        for node in senders.iter() {
             cx.send_common(*node, Message::HandoffRequest { epoch: self.epoch() });
         }
     }
@@ -79,11 +80,21 @@ impl Sharding {
         }
 
         let is_awaited = epoch == self.epoch() && shard.is_some_and(|shard| self.waiting_for.contains(shard));
-        // Values that can't be merged are accepted only once: a late or repeated handoff would overwrite newer writes.
-        if self.can_merge || is_awaited {
+        if self.can_merge {
             self.take_over(parcels, host, cx);
+        } else if epoch == self.epoch() {
+            // A late or repeated handoff must not overwrite the newer writes of a key that is already being served.
+            let is_missing = |(key, _): &&(Key, Parcel)| self.ownership(key) == Ownership::Incoming;
+            let missing: Vec<_> = parcels.iter().filter(is_missing).cloned().collect();
+            self.take_over(&missing, host, cx);
         }
-        if is_awaited && let Some(shard) = shard {
+        if epoch == self.epoch() && self.waits_for_lost_source() {
+            self.heard_from.insert(from);
+        }
+        if is_awaited
+            && let Some(shard) = shard
+            && !self.is_lost_source(shard)
+        {
             self.waiting_for.remove(shard);
         }
         host.needs_checkpoint |= is_awaited || !parcels.is_empty();

@@ -23,12 +23,11 @@
 //! **Limits**: data that only a crashed server had is not restored. If all servers of a shard are gone forever, view
 //! changes stop until an administrator declares the shard [lost](Message::Lost). From then on, the other servers
 //! neither wait for it nor send it anything. Keys that it was to receive but has not acknowledged go to their owners in
-//! the next view. But a value that can't be merged is lost if its next owner is a third server that expects no handoff
-//! from the old one. So the next view should give such keys back to their old owners. If the lost shard's servers come
-//! back after all, they serve nothing until a later view includes them.
+//! the next view. If the lost shard's servers come back after all, they serve nothing until a later view includes them.
 
 mod disk;
 mod handoff;
+mod lost;
 mod requests;
 mod show;
 mod views;
@@ -133,6 +132,8 @@ pub struct Sharding {
     /// The shards that an administrator has declared gone for good, each with the last epoch in which it counts as
     /// lost.
     lost: SortedMap<ShardName, u32>,
+    /// The servers whose handoffs have arrived while this server waits for the keys of a lost shard.
+    heard_from: SortedSet<NodeId>,
     /// Whether the values are CRDTs, so that a late or repeated handoff can be merged without overwriting newer writes.
     #[serde(skip)]
     can_merge: bool,
@@ -162,6 +163,7 @@ impl Sharding {
             can_merge: matches!(empty, Entries::Lattice(_)),
             leaving: empty,
             lost: SortedMap::new(),
+            heard_from: SortedSet::new(),
             forwarded: SortedMap::new(),
         }
     }
@@ -177,6 +179,7 @@ impl Sharding {
         match event {
             Event::Boot => {
                 self.limit_gossip(host);
+                self.give_up_lost_sources(host);
                 self.send_handoffs(MissingHandoffs::Request, cx);
                 None
             }
@@ -188,6 +191,7 @@ impl Sharding {
             Event::Timer(Timer::DepCheck) => None,
             Event::Receive { from, message } => {
                 let refused = self.on_message(from, message, host, cx);
+                self.give_up_lost_sources(host);
                 // The message may have brought a new view, or finished the last handoff of the current one.
                 self.enter_next_views(host, cx);
                 refused
@@ -304,16 +308,5 @@ impl Sharding {
         }
         let mut others = shard.nodes.iter().filter(|node| **node != self.me).peekable();
         others.peek().is_none() || others.any(|node| !self.unacknowledged.contains(node))
-    }
-
-    /// Whether the servers that formed `shard` in `epoch` were declared lost.
-    fn is_lost(&self, shard: &ShardName, epoch: u32) -> bool {
-        self.lost.get(shard).is_some_and(|until| epoch <= *until)
-    }
-
-    /// Whether `node` currently belongs to a shard that was declared lost.
-    fn is_in_lost_shard(&self, node: NodeId) -> bool {
-        let shard = self.map.view().shard_of(node);
-        !self.lost.is_empty() && shard.is_some_and(|shard| self.is_lost(&shard.name, self.epoch()))
     }
 }

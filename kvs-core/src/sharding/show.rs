@@ -55,7 +55,12 @@ impl Sharding {
             let blocked = parked.iter().filter(|request| {
                 matches!(request.op, KVSOperation::GetAll) || request.op.keys().iter().any(comes_from_shard)
             });
-            waits.push(incoming_keys_wait(&shard.name, &shard.nodes).blocking(blocked.map(|request| request.id)));
+            let senders: Vec<NodeId> = if self.is_lost_source(&shard.name) {
+                self.possible_holders().iter().copied().take(1).collect()
+            } else {
+                shard.nodes.to_vec()
+            };
+            waits.push(incoming_keys_wait(&shard.name, &senders).blocking(blocked.map(|request| request.id)));
         }
         for shard in self
             .map

@@ -88,6 +88,8 @@ impl Sharding {
     fn enter(&mut self, next: Arc<ShardMap>, host: &mut HostState<'_>) {
         let before = core::mem::replace(&mut self.map, next);
         self.waiting_for = self.sources();
+        self.heard_from.clear();
+        self.give_up_lost_sources(host);
 
         // Each server that takes over a part of this server's old shard waits for a handoff, even if that turns out to
         // hold no keys.
@@ -132,7 +134,6 @@ impl Sharding {
             return SortedSet::new();
         };
         let mut sources = self.map.handoff_sources(before, self.me);
-        sources.retain(|shard| !self.is_lost(shard, before.view().epoch));
         // A server that changes its shard brings the old shard's keys along. There may be no other server to send them.
         if let Some(old_shard) = before.view().shard_of(self.me) {
             sources.remove(&old_shard.name);
@@ -145,16 +146,6 @@ impl Sharding {
         if let Some(gossip) = &mut host.gossip {
             gossip.set_replicas(self.members(), self.me);
         }
-    }
-
-    /// Records that an administrator has declared `shard` lost up to the epoch `until`, and stops waiting for its keys.
-    pub(super) fn on_lost(&mut self, shard: &ShardName, until: u32, host: &mut HostState<'_>) {
-        let lost_until = self.lost.entry(shard.clone()).or_default();
-        *lost_until = until.max(*lost_until);
-        if self.previous_map().is_some_and(|before| before.view().epoch <= until) {
-            self.waiting_for.remove(shard);
-        }
-        host.needs_checkpoint = true;
     }
 }
 

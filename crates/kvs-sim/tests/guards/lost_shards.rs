@@ -159,3 +159,72 @@ fn server_that_was_down_stops_waiting_when_it_hears_of_the_loss() {
          put x=1 -> S2 expect ok"
     ));
 }
+
+/// S1 still has `x`, and S3 takes over from S2 alone.
+#[test]
+fn value_that_cannot_be_merged_reaches_a_third_server() {
+    for order in ["lost S2\nview S3 = S3", "view S3 = S3\nrun 1s\nlost S2"] {
+        Run::play(&format!(
+            "{SERVERS}
+             put x=1 expect ok
+             crash S2
+             view S2 = S2
+             run 100ms
+             {order}
+             get x -> S3 expect 1
+             run 1s
+             expect S1 x = none"
+        ));
+    }
+}
+
+#[test]
+fn next_owner_serves_no_key_of_a_lost_shard_while_an_old_owner_is_silent() {
+    Run::play(&format!(
+        "{SERVERS}
+         put x=1 expect ok
+         crash S2
+         view S2 = S2
+         run 5s
+         crash S1
+         lost S2
+         view S3 = S3
+         get x -> S3 expect unavailable
+         crash S3
+         restart S3
+         restart S1
+         get x -> S3 expect 1"
+    ));
+}
+
+#[test]
+fn next_owner_stops_waiting_once_the_silent_server_is_lost_too() {
+    Run::play(&format!(
+        "{SERVERS}
+         view S2 = S2
+         run 1s
+         crash S1
+         crash S2
+         lost S2
+         view S3 = S3
+         lost S1
+         put x=1 -> S3 expect ok"
+    ));
+}
+
+#[test]
+fn repeated_handoff_for_a_lost_shard_brings_no_deleted_key_back() {
+    Run::play(&format!(
+        "{SERVERS}
+         put x=1 expect ok
+         crash S2
+         view S2 = S2
+         run 100ms
+         hold HandoffAck
+         lost S2
+         view S3 = S3
+         delete x -> S3 expect ok
+         run 1s
+         get x -> S3 expect none"
+    ));
+}
