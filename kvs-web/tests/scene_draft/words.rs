@@ -231,3 +231,13 @@ fn each_caption_of_gossip_that_a_wall_stops_says_so() {
     assert!(stopped.len() > 1, "no gossip is stopped twice: {steps:?}");
     assert!(stopped.iter().all(|caption| caption.contains("wall")), "{stopped:#?}");
 }
+
+#[test]
+fn a_word_that_looks_like_the_id_of_a_node_stays_in_a_caption() {
+    let (_, mut draft) = written_story();
+
+    draft.set_introduction("Seat C1 is next to `S2`.".into());
+
+    let picture = preview(&draft.text(), published_library()).unwrap();
+    assert!(picture.contains("C1") && picture.contains("S2"), "{}", draft.text());
+}

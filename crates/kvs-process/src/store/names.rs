@@ -99,15 +99,42 @@ impl Names {
         self.replace_words(text, &|word| self.nodes.iter().position(|node| node.standard == word))
     }
 
+    /// Like [`replace_standard`](Self::replace_standard), for an author's text. Code between backticks stays as it is,
+    /// and so do the words in `kept`.
+    pub fn replace_standard_in_prose(&self, text: &str, kept: &[String]) -> String {
+        outside_of_code(text, |prose| {
+            replace_each_word(prose, |word| {
+                if kept.iter().any(|kept| kept == word) {
+                    word.into()
+                } else {
+                    self.replace_standard(word)
+                }
+            })
+        })
+    }
+
+    /// Puts backticks around the words that [`replace_standard_in_prose`](Self::replace_standard_in_prose) would
+    /// replace.
+    pub fn protect_standard(&self, text: &str) -> String {
+        outside_of_code(text, |prose| {
+            replace_each_word(prose, |word| {
+                if self.replace_standard(word) == word {
+                    word.into()
+                } else {
+                    format!("`{word}`")
+                }
+            })
+        })
+    }
+
     /// Replaces each word that `index_of` recognizes as a node with that node's name.
     fn replace_words(&self, text: &str, index_of: &dyn Fn(&str) -> Option<usize>) -> String {
-        let mut named = String::with_capacity(text.len());
-        for part in text.split_inclusive(|character: char| !character.is_alphanumeric()) {
-            let word = part.trim_end_matches(|character: char| !character.is_alphanumeric());
-            named.push_str(index_of(word).and_then(|index| self.shown(index)).unwrap_or(word));
-            named.push_str(&part[word.len()..]);
-        }
-        named
+        replace_each_word(text, |word| {
+            index_of(word)
+                .and_then(|index| self.shown(index))
+                .unwrap_or(word)
+                .into()
+        })
     }
 
     fn shown(&self, index: usize) -> Option<&str> {
@@ -118,6 +145,23 @@ impl Names {
             Some(NodeAlias::Plain(_)) | None => &node.standard,
         })
     }
+}
+
+fn replace_each_word(text: &str, replace: impl Fn(&str) -> String) -> String {
+    let mut replaced = String::with_capacity(text.len());
+    for part in text.split_inclusive(|character: char| !character.is_alphanumeric()) {
+        let word = part.trim_end_matches(|character: char| !character.is_alphanumeric());
+        replaced.push_str(&replace(word));
+        replaced.push_str(&part[word.len()..]);
+    }
+    replaced
+}
+
+/// Applies `change` to the parts of a text that aren't between backticks.
+fn outside_of_code(text: &str, change: impl Fn(&str) -> String) -> String {
+    let parts = text.split('`').zip([false, true].into_iter().cycle());
+    let changed = parts.map(|(part, is_code)| if is_code { part.into() } else { change(part) });
+    changed.collect::<Vec<String>>().join("`")
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

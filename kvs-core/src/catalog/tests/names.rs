@@ -118,3 +118,13 @@ fn standard_or_malformed_names_cannot_be_given() {
         );
     }
 }
+
+#[test]
+fn code_and_data_in_an_authors_text_keep_their_spelling() {
+    let names = playground_names("raft");
+
+    let shown = names.replace_standard_in_prose("S1 gives `S2` the seat C1.", &["C1".into()]);
+
+    assert_eq!(shown, "Berlin gives `S2` the seat C1.");
+    assert_eq!(names.protect_standard("S1, `S2` and S99"), "`S1`, `S2` and S99");
+}

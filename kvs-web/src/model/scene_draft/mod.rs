@@ -16,7 +16,7 @@ use kvs_process::store::{Figure, Names};
 use kvs_process::time::Time;
 use kvs_search::explore::missing_expectation;
 use kvs_sim::schedule::storyboard::{Storyboard, StoryboardStep};
-use kvs_sim::schedule::{CodeChoice, FigurePlace, SceneHeader, Schedule};
+use kvs_sim::schedule::{CodeChoice, FigurePlace, SceneHeader, Schedule, Statement};
 
 pub use self::cards::CardList;
 use self::edits::{ActionId, PictureChoice, StepId};
@@ -269,10 +269,17 @@ impl SceneDraft {
                 header.hidden.push(name);
             }
         }
-        let schedule = Schedule {
+        let mut schedule = Schedule {
             header,
             ..self.storyboard.schedule(self.first_step, &self.introduction)
         };
+        // The author sees the nodes under their names, so her `C1` means something else.
+        let names = schedule.names();
+        for line in &mut schedule.lines {
+            if let Statement::Say(caption) = &mut line.statement {
+                *caption = names.protect_standard(caption);
+            }
+        }
         schedule.to_string()
     }
 

@@ -52,6 +52,8 @@ pub(super) struct Cursor<'a> {
     /// The schedule as parsed up to the previous line. After a `fix` or `instead` line, this is only the second part,
     /// which that line starts.
     pub(super) schedule: &'a Schedule,
+    /// The keys and values that are spelled like the ID of a node, such as the seat `C1`.
+    pub(super) data_like_ids: &'a [String],
 }
 
 impl<'a> Cursor<'a> {
@@ -62,7 +64,13 @@ impl<'a> Cursor<'a> {
             position: 0,
             names,
             schedule,
+            data_like_ids: &[],
         }
+    }
+
+    #[must_use]
+    pub(super) fn with_data_like_ids(self, data_like_ids: &'a [String]) -> Self {
+        Self { data_like_ids, ..self }
     }
 
     /// Returns a cursor for a statement that is nested in this line, such as the statement of a button.

@@ -24,6 +24,8 @@ mod statements;
 mod traffic;
 mod validate;
 
+use alloc::string::String;
+use alloc::vec::Vec;
 use core::num::NonZeroU32;
 
 use kvs_process::store::{Catalog, ClusterConfig, Names};
@@ -32,7 +34,7 @@ use self::config::UnknownNodes;
 use self::cursor::{Cursor, Parsed, TokenizedLine};
 use self::header::HEADER_KEYWORDS;
 pub use self::narration::PROSE_CHARS_MAX;
-use super::{LANGUAGE_VERSION, Line, ParseError, ParseProblem, SceneHeader, Schedule};
+use super::{LANGUAGE_VERSION, Line, ParseError, ParseProblem, SceneHeader, Schedule, Statement};
 
 /// The seed of a schedule without a `seed` line.
 const DEFAULT_SEED: u64 = 1;
@@ -50,15 +52,42 @@ pub(super) fn parse(text: &str, source: StoreSource<'_>) -> Result<Schedule, Par
     // Some editors begin every file with a byte order mark.
     let text = text.strip_prefix('\u{feff}').unwrap_or(text);
 
-    let schedule = parse_lines(text, source).map_err(|error| {
-        slips::explain_upper_case(text, &error, |changed| parse_lines(changed, source).err()).unwrap_or(error)
+    let schedule = parse_lines(text, source, &[]).map_err(|error| {
+        slips::explain_upper_case(text, &error, |changed| parse_lines(changed, source, &[]).err()).unwrap_or(error)
     })?;
     validate::check_schedule(&schedule)?;
-    Ok(schedule)
+
+    // A caption may mention a key or a value before the line that writes it.
+    let data = data_like_ids(&schedule);
+    if data.is_empty() {
+        return Ok(schedule);
+    }
+    parse_lines(text, source, &data)
 }
 
-fn parse_lines(text: &str, source: StoreSource<'_>) -> Parsed<Schedule> {
-    let mut parser = ScheduleParser::new(source);
+/// Returns the keys and values that a text would otherwise show as the name of a node.
+fn data_like_ids(schedule: &Schedule) -> Vec<String> {
+    let lines = schedule.parts().flat_map(|part| &part.lines);
+    let buttons = schedule.header.buttons.iter().flat_map(|button| &button.statements);
+    let names = schedule.names();
+    let mut data: Vec<String> = Vec::new();
+    for statement in lines.map(|line| &line.statement).chain(buttons) {
+        let Statement::Call { call, .. } = statement else {
+            continue;
+        };
+        let keys = call.op.keys().into_iter().map(|key| key.as_str().into());
+        let values = call.op.puts().into_iter().map(|(_, value)| value.as_str().into());
+        for word in keys.chain(values).collect::<Vec<String>>() {
+            if names.node(&word).is_some_and(|node| names.standard(node) == word) && !data.contains(&word) {
+                data.push(word);
+            }
+        }
+    }
+    data
+}
+
+fn parse_lines(text: &str, source: StoreSource<'_>, data_like_ids: &[String]) -> Parsed<Schedule> {
+    let mut parser = ScheduleParser::new(source, data_like_ids);
     for (number, line) in (1..).zip(text.lines()) {
         slips::check_line_breaks(line, number)?;
         parser.parse_line(line, number)?;
@@ -76,6 +105,7 @@ struct ScheduleParser<'a> {
     first_part: Option<Schedule>,
     /// The node names of `part`. They must be rebuilt whenever its configuration changes.
     names: Names,
+    data_like_ids: &'a [String],
     has_version_line: bool,
     has_zoo_line: bool,
     has_seed_line: bool,
@@ -83,7 +113,7 @@ struct ScheduleParser<'a> {
 }
 
 impl<'a> ScheduleParser<'a> {
-    fn new(source: StoreSource<'a>) -> Self {
+    fn new(source: StoreSource<'a>, data_like_ids: &'a [String]) -> Self {
         let config = match source {
             StoreSource::Catalog(catalog) => catalog.default_store().config(),
             StoreSource::Given(config) => config.clone(),
@@ -94,6 +124,7 @@ impl<'a> ScheduleParser<'a> {
             names: Names::new(&config),
             part: Schedule::new(config, DEFAULT_SEED),
             first_part: None,
+            data_like_ids,
             has_version_line: false,
             has_zoo_line: false,
             has_seed_line: false,
@@ -114,7 +145,7 @@ impl<'a> ScheduleParser<'a> {
         }
 
         let line = TokenizedLine::new(text, number)?;
-        let mut cursor = Cursor::new(&line, &self.names, &self.part);
+        let mut cursor = Cursor::new(&line, &self.names, &self.part).with_data_like_ids(self.data_like_ids);
         if cursor.is_at_end() {
             return Ok(());
         }

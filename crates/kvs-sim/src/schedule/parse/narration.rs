@@ -114,7 +114,7 @@ impl Cursor<'_> {
     }
 
     /// Parses a quoted text for the reader. If the store shows its nodes under names such as Berlin, IDs such as `R1`
-    /// in the text are replaced by those names.
+    /// in the text are replaced by those names, unless they are code, keys or values.
     pub(super) fn prose(&mut self, expected: &str) -> Parsed<String> {
         let text = match self.peek() {
             Some(Token::Quoted(text)) if text.chars().count() <= PROSE_CHARS_MAX => text,
@@ -127,7 +127,7 @@ impl Cursor<'_> {
         self.advance();
 
         if self.config().info().has_plain_names {
-            Ok(self.names.replace_standard(text))
+            Ok(self.names.replace_standard_in_prose(text, self.data_like_ids))
         } else {
             Ok(text.clone())
         }
