@@ -121,7 +121,10 @@ impl Playthrough {
     /// Offers the kinds of faults that the open task needs, and marks one move. At first, that is the first request of
     /// the solution, which gives away no trick. After a hint, it is the next step.
     pub(super) fn with_guidance(&self, mut options: StageOptions, player: &Player) -> StageOptions {
-        let Some(solution) = self.solution().filter(|_| self.is_task_open()) else {
+        if !self.is_task_open() {
+            return options;
+        }
+        let Some(solution) = self.solution() else {
             return options;
         };
         options.authors_moves = solution.inputs();

@@ -92,7 +92,7 @@ impl Price {
             effects.first(),
             Some(Effect::StaleRead | Effect::LostWrite | Effect::LostWrites)
         );
-        let reply = reply.filter(|_| !is_wrong);
+        let reply = if is_wrong { None } else { reply };
         (reply.is_some() || !effects.is_empty()).then_some(Self { reply, effects })
     }
 

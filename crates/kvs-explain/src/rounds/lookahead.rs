@@ -342,10 +342,13 @@ impl Loss {
         }
 
         let absence = Absence::among(&[lost.to], lost.from, world).pop().map(|(_, why)| why);
-        let near = asker.filter(|_| absence == Some(Absence::BehindWall)).map(|asker| {
-            let contact = log.messages[..message].iter().rfind(|sent| sent.from == asker);
-            side_of(asker, contact.map(|sent| sent.to), world)
-        });
+        let near = match (asker, &absence) {
+            (Some(asker), Some(Absence::BehindWall)) => {
+                let contact = log.messages[..message].iter().rfind(|sent| sent.from == asker);
+                Some(side_of(asker, contact.map(|sent| sent.to), world))
+            }
+            _ => None,
+        };
         Self {
             when: When::after(&recorder.replay),
             // Neither a pause nor a held message makes the network lose anything.

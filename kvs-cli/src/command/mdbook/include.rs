@@ -53,7 +53,10 @@ fn expand_lines(lines: Vec<Line>, depth: usize) -> Vec<Line> {
 
 /// Returns what takes the place of a line. `None` if it has no include, or if mdBook can't follow that either.
 fn included_lines(line: &Line, depth: usize) -> Option<Vec<Line>> {
-    let include = Include::find(&line.text).filter(|_| depth < DEPTH_MAX)?;
+    if depth >= DEPTH_MAX {
+        return None;
+    }
+    let include = Include::find(&line.text)?;
     let file = line.file.with_file_name(include.path);
     let lines = lines_of(&file, &fs::read_to_string(&file).ok()?);
 

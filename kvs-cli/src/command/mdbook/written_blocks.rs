@@ -73,5 +73,9 @@ fn mistake_of(line: &Line) -> Option<LocatedMistake> {
 /// Returns the first of these lines, if they follow each other in one file.
 fn first_of_excerpt(lines: &[Line]) -> Option<&Line> {
     let follows = |pair: &[Line]| pair[1].file == pair[0].file && pair[1].lines_above == pair[0].lines_above + 1;
-    lines.first().filter(|_| lines.windows(2).all(follows))
+    if lines.windows(2).all(follows) {
+        lines.first()
+    } else {
+        None
+    }
 }
