@@ -11,12 +11,10 @@ use kvs_sim::schedule::{Line, SceneHeader, Statement, Task};
 use kvs_sim::{Input, Links};
 
 use super::{Mistake, Review};
-use crate::task::{Fault, Solution, Step, Trial};
+use crate::task::{Fault, Solution, Step, Trial, TrialBudget};
 
 /// The most events of all trials of one kind.
 const EVENTS_MAX: u64 = 300_000;
-/// What a trial costs at least, in events.
-const TRIAL_EVENTS_MIN: u64 = 500;
 /// The most servers at which other faults are tried.
 const SERVERS_MAX: usize = 7;
 
@@ -60,7 +58,7 @@ fn search(task: &Task, solution: &Solution, header: &SceneHeader) -> Vec<String>
     ];
     let mut found = Vec::new();
     for (how, variations) in kinds {
-        let mut events = 0;
+        let mut budget = TrialBudget::new(EVENTS_MAX);
         for steps in variations {
             let trial = start.clone().after(&steps);
             if trial.has_won() && solution.result_of_trial(task, &trial).is_none() {
@@ -77,8 +75,7 @@ fn search(task: &Task, solution: &Solution, header: &SceneHeader) -> Vec<String>
                 }
                 break;
             }
-            events += trial.events().max(TRIAL_EVENTS_MIN);
-            if events > EVENTS_MAX {
+            if !budget.pay_for(&trial) {
                 break;
             }
         }

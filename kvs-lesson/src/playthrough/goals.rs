@@ -10,7 +10,7 @@ use crate::task::{Advice, Solution, Unmet, takes_step};
 /// The most work of a run that is played again to get the narrator's words for its result.
 const NARRATION_WORK_MAX: u64 = 50_000;
 
-/// What has happened in a run. Advice stays valid as long as this doesn't change.
+/// A count of the events in a run that a reader notices. Advice stays valid as long as this doesn't change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RunPhase {
     inputs: usize,
@@ -101,13 +101,19 @@ impl Playthrough {
             Some(words) => words.into(),
             None => narrate_last_action(solution, player).unwrap_or_default(),
         });
+        self.has_won_another_way = winner == Success::Reader
+            && (part.last_question.as_ref())
+                .is_some_and(|question| !solution.describes(&question.text, &mut self.goal_checker, player));
         self.has_played_on = false;
     }
 
     /// Praises a reader who only has to send one more request. Otherwise, says what is missing.
     fn feedback_on(&mut self, miss: Option<String>, player: &Player) -> Option<Feedback> {
+        if self.was_won && self.tells_round(player) {
+            return None;
+        }
         if self.was_won {
-            return miss.filter(|_| !self.tells_round(player)).map(Feedback::Miss);
+            return miss.map(Feedback::Miss);
         }
         let (remaining, is_on_track) = self.solution()?.remaining_steps(player);
         let is_close = is_on_track && remaining.len() <= 1;
@@ -125,7 +131,8 @@ impl Playthrough {
             && is_on_track
         {
             match &steps[..] {
-                [] => return None,
+                [] if player.is_playing() || self.tells_round(player) => return None,
+                [] => return Some(Feedback::NextStep("let the run play on".into())),
                 [last] if matches!(last.inputs[0], Input::Call { .. }) => {
                     return last.instruction(player).map(Feedback::NextStep);
                 }

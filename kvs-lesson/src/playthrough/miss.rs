@@ -39,6 +39,10 @@ pub(super) fn explain(unmet: Unmet<'_>, task_start: Time, was_won: bool, player:
             "The guarantee is broken for another client".into(),
             &format!("to break it for {}", name(client)),
         ),
+        Unmet::OtherPremise(premise, values) => Shortfall::with_goal(
+            format!("{} has read {}", name(premise.client), quote_values(values)),
+            &format!("to write after reading {}", quote_values(&premise.values)),
+        ),
         Unmet::OtherFault => Shortfall::with_goal("You have caused a fault".into(), "to get there by load alone"),
         Unmet::Slider(number) => Shortfall::new(format!("The slider isn't back at {number}")),
     };

@@ -65,6 +65,8 @@ pub struct Playthrough {
     success: Option<Success>,
     /// The words for the run that has completed the task.
     result: Option<String>,
+    /// Whether the question after the task may not fit that run, because it differs from the author's.
+    has_won_another_way: bool,
     /// The answer to the reader's actions, as long as they haven't completed the task.
     feedback: Option<Feedback>,
     /// Whether the reader has asked for a hint, and has done nothing since.
@@ -165,6 +167,7 @@ impl Playthrough {
             chosen_answer: None,
             success: shows_solution.then_some(Success::Author),
             result: None,
+            has_won_another_way: false,
             feedback: None,
             wants_hint: false,
             was_won: false,

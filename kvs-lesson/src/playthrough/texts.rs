@@ -33,6 +33,8 @@ pub struct TextBelow<'a> {
     pub is_outdated: bool,
     /// The question whose answers are shown. It may follow a task.
     pub question: Option<&'a Question>,
+    /// Whether the question is about the author's solution, while the picture shows another way to win.
+    pub is_about_other_run: bool,
     /// The index of the reader's answer.
     pub chosen: Option<usize>,
     /// Whether the explanations of the answers are shown in place of their buttons.
@@ -71,6 +73,7 @@ impl Playthrough {
         TextBelow {
             feedback: self.feedback.as_ref(),
             was_won: self.was_won,
+            is_about_other_run: self.has_won_another_way && self.success == Some(Success::Reader),
             is_outdated: self.has_played_on && is_over,
             ..below
         }

@@ -10,6 +10,8 @@ use crate::scene::{Question, Scene};
 
 /// Introduces words that the picture may no longer bear out.
 const OUTDATED: &str = "Before your last change:";
+/// Introduces a question that the author has written for another run than the reader's.
+const ABOUT_SOLUTION: &str = "About my solution: ";
 
 impl SceneWords {
     /// Returns the words for the current moment of a scene that is neither a puzzle nor a game.
@@ -88,11 +90,15 @@ fn arrange(scene: &Scene, above: TextAbove<'_>, below: TextBelow<'_>) -> SceneWo
         None => {}
     }
 
+    let subject = if below.is_about_other_run { ABOUT_SOLUTION } else { "" };
     match (below.question, below.chosen) {
-        (Some(question), Some(chosen)) if below.shows_explanations => words = explanation(question, chosen),
+        (Some(question), Some(chosen)) if below.shows_explanations => {
+            words = explanation(question, chosen);
+            words.headline.insert_str(0, subject);
+        }
         (Some(question), chosen) => {
             if below.done.is_some() {
-                words.note.clone_from(&question.text);
+                words.note = format!("{subject}{}", question.text);
             }
             words.answers = question.answers.iter().map(|answer| answer.text.clone()).collect();
             words.chosen = chosen;

@@ -11,15 +11,13 @@ use kvs_sim::Input;
 
 use super::moves::{Fault, Progress, has_effect, takes_step};
 use super::solution::{Solution, Step};
-use super::trial::Trial;
+use super::trial::{Trial, TrialBudget};
 use super::view::GoalChecker;
 
 /// The most events of all trials for one piece of advice.
 const EVENTS_MAX: u64 = 40_000;
-/// What a trial costs at least, in events.
-const TRIAL_EVENTS_MIN: u64 = 200;
 
-/// What a reader should do next.
+/// The next move for a reader.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Advice {
     /// Take these steps, which are known to win. If there are none, she has to wait first.
@@ -116,7 +114,7 @@ impl Solution {
         let delays = iter::once(Span::ZERO).chain(longest_wait.filter(|wait| *wait > self.click_pause));
         let attempts = delays.flat_map(|delay| self.plans(player).map(move |plan| (delay, plan)));
 
-        let mut events = 0;
+        let mut budget = TrialBudget::new(EVENTS_MAX);
         for (delay, plan) in attempts {
             let mut trial = here.clone();
             trial.wait(delay);
@@ -129,8 +127,7 @@ impl Solution {
                 };
                 return Some(Advice::Plan(plan[..needed].to_vec()));
             }
-            events += trial.events().max(TRIAL_EVENTS_MIN);
-            if trial.is_cut_short() || events > EVENTS_MAX {
+            if trial.is_cut_short() || !budget.pay_for(&trial) {
                 return None;
             }
         }

@@ -5,12 +5,13 @@
 //! own winning run, and counts only if the reader's run meets that, too.
 
 use kvs_check::Verdict;
-use kvs_process::model::{KVSOperation, Key};
+use kvs_process::model::transaction::TransactionOp;
+use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
-use kvs_sim::Input;
 use kvs_sim::schedule::{Control, ExpectedOutcome, SceneHeader, Slider, Statement, Task};
 use kvs_sim::world::Moment;
+use kvs_sim::{Input, Operation};
 
 use super::moves::{Fault, is_request_of, takes_step};
 use super::view::{RunView, Verdicts};
@@ -27,7 +28,7 @@ pub(super) struct Goals {
     setup_len: usize,
 }
 
-/// What else must be true for a goal to count.
+/// A further condition for a goal to count.
 #[derive(Debug, PartialEq)]
 enum Proviso {
     None,
@@ -36,6 +37,8 @@ enum Proviso {
     /// It is also made after the reader's faults. That ends with her first fault of a kind in `later`, which the
     /// solution causes after the request.
     AfterFaults {
+        /// The solution's faults before the request.
+        earlier: Vec<Input>,
         later: Vec<Fault>,
     },
     /// The client's read is made after a write of this key during the task.
@@ -50,6 +53,16 @@ enum Proviso {
     Running(Vec<NodeId>),
     /// A request of this client, whom the task names, is part of the proof that the guarantee is broken.
     Witness(NodeId),
+    /// A transaction writes on the same grounds as in the solution.
+    Premise(Premise),
+}
+
+/// A read after which a transaction of the solution decides to write.
+#[derive(Debug, PartialEq)]
+pub(crate) struct Premise {
+    pub(crate) client: NodeId,
+    key: Key,
+    pub(crate) values: Vec<Value>,
 }
 
 /// A slider that has to be back where it was.
@@ -80,6 +93,8 @@ pub(crate) enum Unmet<'a> {
     Down(NodeId),
     /// The guarantee is broken, but not for this client.
     Unseen(NodeId),
+    /// A transaction has read these values in place of its premise.
+    OtherPremise(&'a Premise, &'a [Value]),
     /// The task is about load, and the reader has caused another fault.
     OtherFault,
     /// A slider isn't back at this number.
@@ -112,6 +127,10 @@ impl Goals {
             {
                 goals.push((goal.clone(), Proviso::AfterWrite(key.clone())));
             }
+        }
+        if let Some(last) = task.goals.last() {
+            let premises = premises(authors, self.start).into_iter();
+            goals.extend(premises.map(|premise| (last.clone(), Proviso::Premise(premise))));
         }
         self.goals = goals;
     }
@@ -175,7 +194,7 @@ impl Goals {
     fn unmet_proviso<'a>(
         &self,
         goal: &Statement,
-        proviso: &Proviso,
+        proviso: &'a Proviso,
         run: &RunView<'a>,
         verdicts: &mut Verdicts,
     ) -> Option<Unmet<'a>> {
@@ -186,12 +205,18 @@ impl Goals {
                 if operation.called < self.start {
                     return Some(Unmet::NoRequest(*client));
                 }
-                let Proviso::AfterFaults { later } = proviso else {
+                let Proviso::AfterFaults { earlier, later } = proviso else {
                     return None;
                 };
-                // A fault in the middle of a request can be the reason why it times out.
+                // A fault in the middle of a request can be the reason why it times out, unless it was doomed already.
+                let is_own_fault =
+                    |input: &Input| lasting_fault(input).is_some() && !earlier.iter().any(|step| step == input);
+                let mut before_call = moves.iter().take_while(|(at, _)| at.time <= operation.called);
+                let may_be_doomed = before_call.any(|(_, input)| is_own_fault(input));
                 let time = match (expected, &operation.ended) {
-                    (ExpectedOutcome::Unknown | ExpectedOutcome::Unavailable, Some(ended)) => ended.at,
+                    (ExpectedOutcome::Unknown | ExpectedOutcome::Unavailable, Some(ended)) if !may_be_doomed => {
+                        ended.at
+                    }
                     _ => operation.called,
                 };
                 let faults = moves
@@ -223,6 +248,15 @@ impl Goals {
             }
             (_, Proviso::Witness(client)) => {
                 (!witnesses(goal, run, verdicts).contains(client)).then_some(Unmet::Unseen(*client))
+            }
+            (_, Proviso::Premise(premise)) => {
+                let is_same_read = |operation: &&Operation| {
+                    operation.client() == premise.client
+                        && operation.called <= run.world.now()
+                        && matches!(operation.op(), KVSOperation::Get(key) if *key == premise.key)
+                };
+                let values = values_read(run.operations.iter().rfind(is_same_read)?)?;
+                (values != premise.values).then_some(Unmet::OtherPremise(premise, values))
             }
             _ => None,
         }
@@ -267,10 +301,13 @@ fn request_proviso(client: NodeId, moves: &[(Moment, Input)]) -> Proviso {
         return Proviso::None;
     };
     let (before, after) = moves.split_at(index);
-    if before.iter().all(|(_, input)| lasting_fault(input).is_none()) {
+    let inputs = before.iter().map(|(_, input)| input);
+    let earlier: Vec<Input> = inputs.filter(|input| lasting_fault(input).is_some()).cloned().collect();
+    if earlier.is_empty() {
         return Proviso::NewRequest;
     }
     Proviso::AfterFaults {
+        earlier,
         later: after.iter().filter_map(|(_, input)| lasting_fault(input)).collect(),
     }
 }
@@ -286,6 +323,44 @@ fn key_read_after_write(client: NodeId, moves: &[(Moment, Input)]) -> Option<&Ke
         .iter()
         .any(|(_, input)| writes(input, key))
         .then_some(key)
+}
+
+/// Returns what each client's last transaction has read since `start`, if it has gone on to write.
+fn premises(authors: &RunView<'_>, start: Time) -> Vec<Premise> {
+    let is_begin = |operation: &&Operation| *operation.op() == KVSOperation::Transaction(TransactionOp::Begin);
+    let mut premises = Vec::new();
+    for client in authors.config.client_ids() {
+        let is_own = |operation: &&Operation| operation.client() == client && operation.called >= start;
+        let own: Vec<&Operation> = authors.operations.iter().filter(is_own).collect();
+        let Some(begin) = own.iter().rposition(is_begin) else {
+            continue;
+        };
+        let Some(reads) = own[begin..]
+            .iter()
+            .position(|operation| operation.op().written().is_some())
+        else {
+            continue;
+        };
+        for operation in &own[begin..begin + reads] {
+            if let KVSOperation::Get(key) = operation.op()
+                && let Some(values) = values_read(operation)
+            {
+                premises.push(Premise {
+                    client,
+                    key: key.clone(),
+                    values: values.to_vec(),
+                });
+            }
+        }
+    }
+    premises
+}
+
+fn values_read(operation: &Operation) -> Option<&[Value]> {
+    match &operation.ended.as_ref()?.outcome {
+        Outcome::Ok(response) => response.values(),
+        _ => None,
+    }
 }
 
 fn writes(input: &Input, key: &Key) -> bool {

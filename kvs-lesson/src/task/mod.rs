@@ -23,5 +23,5 @@ pub(crate) use self::moves::{Fault, takes_step};
 pub use self::moves::{Progress, has_effect, instruction};
 pub(crate) use self::result::{DoneText, done_text};
 pub(crate) use self::solution::{Solution, SolutionBuilder, Step, find_button, fixed_speed};
-pub(crate) use self::trial::Trial;
+pub(crate) use self::trial::{Trial, TrialBudget};
 pub use self::view::GoalChecker;

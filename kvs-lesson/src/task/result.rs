@@ -4,10 +4,11 @@
 //! she has done made no difference. Trials without some of her moves show which ones did.
 
 use kvs_player::Player;
-use kvs_process::model::{KVSOperation, Key, Outcome};
+use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Span;
 use kvs_sim::schedule::{Statement, Task};
+use kvs_sim::world::Moment;
 use kvs_sim::{Input, Links, Recording};
 
 use super::moves::{Fault, is_repair, is_request_of};
@@ -67,6 +68,13 @@ impl Solution {
     pub(crate) fn result<'a>(&self, task: &'a Task, checker: &mut GoalChecker, player: &Player) -> Option<&'a str> {
         let (run, verdicts) = checker.look_at(player);
         self.result_of(task, &run, verdicts)
+    }
+
+    /// Whether the reader has won as the solution does, so that `text` about the solution is true of her run, too.
+    pub(crate) fn describes(&self, text: &str, checker: &mut GoalChecker, player: &Player) -> bool {
+        let (run, _) = checker.look_at(player);
+        let has_other_setting = !self.changes_setting() && *run.config != self.recording.config;
+        !has_other_setting && Win::new(self, &run, text).is_like_solution()
     }
 
     /// Like [`result`](Self::result), for a trial that has won.
@@ -129,6 +137,7 @@ impl<'a> Win<'a> {
             && self.has_requests_of_named_people()
             && self.has_no_further_outage()
             && self.has_writes_in_order()
+            && self.starts_from_the_same_values()
             && self.needs_no_other_move()
             && self.needs_the_same_faults()
     }
@@ -185,13 +194,54 @@ impl<'a> Win<'a> {
         writes.windows(2).all(is_in_order)
     }
 
+    /// Whether the reader's earlier attempts have left the servers with the values that the solution starts from.
+    fn starts_from_the_same_values(&self) -> bool {
+        let is_request = |input: &Input| matches!(input, Input::Call { .. });
+        let earlier = &self.solution.goals.moves(self.run)[..self.start_of_last_attempt()];
+        if !earlier.iter().any(|(_, input)| is_request(input)) {
+            return true;
+        }
+        let Some((hers, authors)) = self.repeat(earlier, &is_request).zip(self.repeat(&[], &is_request)) else {
+            return false;
+        };
+        let stored = |trial: &Trial<'_>, server, key| -> Vec<Value> {
+            let response = trial
+                .view()
+                .world
+                .node(server)
+                .as_server()
+                .map(|server| server.read(key));
+            let values = response.as_ref().and_then(KVSResponse::values);
+            values.unwrap_or_default().to_vec()
+        };
+        let is_same = |server, key| match (&stored(&hers, server, key)[..], &stored(&authors, server, key)[..]) {
+            ([value], [wanted]) => self.is_same_value(value, wanted),
+            (values, wanted) => values == wanted,
+        };
+        let mut keys = self.steps.iter().filter_map(key_of);
+        keys.all(|key| self.run.config.server_ids().all(|server| is_same(server, key)))
+    }
+
+    /// Returns how many of the reader's moves came before the last ones that make up the solution.
+    fn start_of_last_attempt(&self) -> usize {
+        let mut unmatched: Vec<&Input> = self.steps.iter().collect();
+        let mut start = 0;
+        for (index, made) in self.moves.iter().enumerate().rev() {
+            if let Some(step) = unmatched.iter().position(|step| self.is_same_move(made, step)) {
+                unmatched.swap_remove(step);
+                start = index;
+            }
+        }
+        start
+    }
+
     /// Whether the run also wins, with the same answers, without the moves that the solution doesn't have.
     fn needs_no_other_move(&self) -> bool {
         let is_foreseen = |made: &Input| is_repair(made) || self.steps.iter().any(|step| self.is_same_kind(made, step));
         if self.moves.iter().all(|made| is_foreseen(made)) {
             return true;
         }
-        let Some(trial) = self.repeat(&is_foreseen) else {
+        let Some(trial) = self.repeat(self.solution.goals.moves(self.run), &is_foreseen) else {
             return false;
         };
         let asks_in_solution = |client| self.steps.iter().any(|step| is_request_of(client, step));
@@ -213,7 +263,8 @@ impl<'a> Win<'a> {
         }
         kinds.into_iter().all(|kind| {
             let is_other_kind = |input: &Input| Fault::of(input) != Some(kind);
-            let wins_without = self.repeat(&is_other_kind).is_some_and(|trial| trial.has_won());
+            let without = self.repeat(self.solution.goals.moves(self.run), &is_other_kind);
+            let wins_without = without.is_some_and(|trial| trial.has_won());
             !wins_without || self.solution_wins_with(&|step| step.inputs.iter().all(is_other_kind))
         })
     }
@@ -224,12 +275,12 @@ impl<'a> Win<'a> {
     }
 
     /// Repeats some of the reader's moves at their times.
-    fn repeat(&self, is_kept: &dyn Fn(&Input) -> bool) -> Option<Trial<'a>> {
+    fn repeat(&self, moves: &[(Moment, Input)], is_kept: &dyn Fn(&Input) -> bool) -> Option<Trial<'a>> {
         let mut recording = Recording::new(self.run.config.clone(), self.solution.recording.seed);
         recording.swap_tail(0, self.run.inputs.to_vec());
         let mut trial = Trial::from_start(self.solution, &recording)?;
         let mut previous = trial.now();
-        for (at, input) in self.solution.goals.moves(self.run) {
+        for (at, input) in moves {
             trial.wait(at.time.since(previous).min(WAIT_MAX));
             previous = at.time;
             if is_kept(input) {
@@ -252,12 +303,7 @@ impl<'a> Win<'a> {
             ) => {
                 let is_same_request = match (&call.op, &wanted.op) {
                     (KVSOperation::Put(key, value), KVSOperation::Put(wanted_key, wanted_value)) => {
-                        let are_numbers = [value, wanted_value]
-                            .iter()
-                            .all(|value| value.as_str().parse::<u64>().is_ok());
-                        // It matters which number a button has counted up to only if the text has numbers.
-                        let may_differ = are_numbers && !self.text.contains(char::is_numeric);
-                        key == wanted_key && (value == wanted_value || may_differ)
+                        key == wanted_key && self.is_same_value(value, wanted_value)
                     }
                     (op, wanted) => op == wanted,
                 };
@@ -274,6 +320,12 @@ impl<'a> Win<'a> {
             (Input::OpenTraffic(_), Input::OpenTraffic(_)) | (Input::Traffic(_), Input::Traffic(_)) => true,
             _ => made == step,
         }
+    }
+
+    fn is_same_value(&self, value: &Value, wanted: &Value) -> bool {
+        let is_number = |value: &Value| value.as_str().parse::<u64>().is_ok();
+        // It matters which number a button has counted up to only if the text has numbers.
+        value == wanted || (is_number(value) && is_number(wanted) && !self.text.contains(char::is_numeric))
     }
 
     /// Like [`is_same_move`](Self::is_same_move), but a partition may be put together from other links.

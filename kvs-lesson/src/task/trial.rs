@@ -17,6 +17,8 @@ use super::view::{GoalChecker, RunView, Verdicts};
 
 /// The most events of one trial. A page plays trials on its main thread.
 const EVENTS_MAX: u64 = 20_000;
+/// The least cost of a trial, in events, since it has to copy the run and check the goals.
+const EVENTS_MIN: u64 = 400;
 /// How often the goals are checked.
 const CHECK_INTERVAL: Span = Span::from_ms(40);
 /// The longest wait for a client that retries.
@@ -177,11 +179,6 @@ impl<'a> Trial<'a> {
         !self.has_won && self.events == EVENTS_MAX
     }
 
-    /// Returns how many events the trial has executed.
-    pub(crate) fn events(&self) -> u64 {
-        self.events
-    }
-
     /// Returns the time of each step that was taken before the trial ended.
     pub(crate) fn step_times(&self) -> &[Time] {
         &self.step_times
@@ -193,5 +190,20 @@ impl<'a> Trial<'a> {
 
     fn is_over(&self) -> bool {
         self.has_won || self.is_cut_short()
+    }
+}
+
+/// The events that a series of trials may still execute.
+pub(crate) struct TrialBudget(u64);
+
+impl TrialBudget {
+    pub(crate) fn new(events: u64) -> Self {
+        Self(events)
+    }
+
+    /// Pays for a trial, and returns whether anything is left.
+    pub(crate) fn pay_for(&mut self, trial: &Trial<'_>) -> bool {
+        self.0 = self.0.saturating_sub(trial.events.max(EVENTS_MIN));
+        self.0 > 0
     }
 }

@@ -78,3 +78,14 @@ fn a_hint_skips_a_partition_that_the_reader_has_made_link_by_link() {
 
     assert_eq!(hint(&mut reader), "Let Alice put 25.");
 }
+
+#[test]
+fn a_paused_run_does_not_fall_back_to_the_words_before_the_readers_moves() {
+    let mut reader = at_task("chosen_value_survives");
+    reader.wants_reduced_motion = true;
+
+    play(&mut reader, "crash Berlin; crash Oslo");
+
+    assert!(!reader.has_won());
+    assert_eq!(words(&reader).reason, "Now let the run play on.");
+}

@@ -212,3 +212,68 @@ fn a_cheap_win_is_shown_with_a_run_that_wins() {
     play(&mut reader, &moves.join("; "));
     assert!(reader.has_won(), "{warning}");
 }
+
+#[test]
+fn a_timeout_that_another_fault_has_caused_does_not_count() {
+    let mut reader = at_task("shards/where_does_it_live");
+    play(&mut reader, "cut Bob | Tokyo");
+
+    reader.perform(SceneAction::Press(1)).unwrap();
+    reader.wait(200).unwrap();
+    play(&mut reader, "crash Tokyo; Alice: get photo");
+
+    assert!(!reader.has_won());
+}
+
+#[test]
+fn doctors_who_have_read_that_nobody_is_on_call_do_not_win() {
+    let mut reader = at_task("nobody_on_call");
+
+    for button in [0, 2, 1, 3, 0, 1, 2, 3] {
+        reader.perform(SceneAction::Press(button)).unwrap();
+        reader.wait(5_000).unwrap();
+    }
+
+    assert!(!reader.has_won());
+    assert!(words(&reader).reason.starts_with("Ann has read “home”"), "{}", words(&reader).reason);
+}
+
+#[test]
+fn a_failover_is_not_credited_if_an_earlier_read_has_finished_the_transaction() {
+    let mut reader = at_task("transactions/replicated");
+
+    play(&mut reader, "Auditor: get bob; crash Tokyo");
+    reader.wait(10_000).unwrap();
+    play(&mut reader, "Auditor: get bob");
+
+    assert!(reader.has_won());
+    assert!(!result(&reader).contains("next leader"), "{}", result(&reader));
+}
+
+#[test]
+fn a_question_says_if_it_is_about_another_run() {
+    let note_after = |moves| {
+        let mut reader = at_task("stale_read");
+        play(&mut reader, moves);
+        play(&mut reader, "Bob: get price -> Tokyo");
+        words(&reader).note
+    };
+
+    let by_cut = note_after("cut Berlin | Tokyo Lima; Alice: put price=25 -> Berlin");
+    let by_crashes = note_after("crash Berlin; crash Tokyo; crash Lima; restart Tokyo");
+
+    assert_eq!(by_cut, "What would have prevented that?");
+    assert_eq!(by_crashes, "About my solution: What would have prevented that?");
+}
+
+#[test]
+fn a_value_that_looks_like_the_id_of_a_node_stays_in_the_authors_words() {
+    let reader = at_task_of(&two_buttons(
+        r#"task "Let C2 find the seat C1 on R2."
+        goal Bob C1
+        Alice: put x=C1 -> Tokyo  expect ok
+        Bob: get x -> Tokyo  expect C1"#,
+    ));
+
+    assert_eq!(words(&reader).headline, "Let Bob find the seat C1 on Tokyo.");
+}
