@@ -370,3 +370,17 @@ fn the_verdict_is_no_good_news_beside_a_lost_write() {
     assert_contains(&narration, "A confirmed write is lost.");
     assert_eq!(summary, Summary::Neutral("A confirmed write is lost.".into()));
 }
+
+#[test]
+fn a_rumor_on_its_way_to_a_crashed_server_hides_no_loss() {
+    let actions = [
+        "hold Rumor",
+        "Alice: put name=Ada",
+        "run 3s",
+        "crash Tokyo; crash Lima; crash Berlin",
+    ];
+
+    let narration = last_narration("replicated?anti-entropy=off", &actions);
+
+    assert_contains(&narration, "Alice's `name = Ada`");
+}

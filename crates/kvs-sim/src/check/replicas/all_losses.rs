@@ -10,7 +10,7 @@ use kvs_process::model::{KVSOperation, Key, Outcome, Value};
 use kvs_process::process::{NodeId, Server};
 use kvs_process::store::{ConflictResolution, Role};
 
-use super::copies::{has_copy_with, rebooted, server_has};
+use super::copies::{is_on_a_server, rebooted, receivers_of, server_has};
 use super::lost_writes::{is_acknowledged, is_delete_lost, is_refused_by_now, is_write_lost};
 use super::timing::may_lag;
 use crate::Operation;
@@ -19,7 +19,8 @@ use crate::check::CheckedRun;
 /// Returns the confirmed writes that are lost and whose key `is_relevant`, the latest first. A value `is_endangered` if
 /// a server is known to have had it when it crashed, which proves that no other write had won against it.
 ///
-/// Unlike the check of durability, this also judges a store without replicas while one of its servers is down.
+/// Unlike the check of durability, this also judges a store without replicas while one of its servers is down. It
+/// assumes that nobody intervenes, so a message to a server that is down saves no value.
 pub fn all_lost_writes<'a>(
     run: &CheckedRun<'a>,
     is_relevant: &dyn Fn(&Key) -> bool,
@@ -137,9 +138,11 @@ impl<'a> Search<'a> {
     }
 
     fn has_copy(&self, key: &Key, value: &Value) -> bool {
-        has_copy_with(self.run, key, value, |node| {
+        let will_recover = |node: NodeId| {
             let server = self.rebooted[node.index()].get_or_init(|| rebooted(self.run.world, node));
             server.as_ref().is_some_and(|server| server_has(server, key, value))
-        })
+        };
+        is_on_a_server(self.run, key, value, will_recover)
+            || receivers_of(self.run, key, value).any(|receiver| self.run.world.is_up(receiver))
     }
 }

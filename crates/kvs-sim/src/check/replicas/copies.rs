@@ -18,18 +18,19 @@ use crate::world::World;
 
 /// Whether a server has this value, or will have it once it restarts or receives a message that is in flight.
 pub fn has_copy(run: &CheckedRun<'_>, key: &Key, value: &Value) -> bool {
-    has_copy_with(run, key, value, |node| will_recover(run.world, node, key, value))
+    is_on_a_server(run, key, value, |node| will_recover(run.world, node, key, value))
+        || receivers_of(run, key, value).next().is_some()
 }
 
-/// Like [`has_copy`], but asks `will_recover` whether a server that is down has the value on its disk.
-pub(super) fn has_copy_with(
+/// Whether a server has this value. `will_recover` says whether one that is down has it on its disk.
+pub(super) fn is_on_a_server(
     run: &CheckedRun<'_>,
     key: &Key,
     value: &Value,
     will_recover: impl Fn(NodeId) -> bool,
 ) -> bool {
     let CheckedRun { world, config, .. } = run;
-    let is_on_server = config.server_ids().any(|node| {
+    config.server_ids().any(|node| {
         let Some(server) = world.node(node).as_server() else {
             return false;
         };
@@ -38,11 +39,14 @@ pub(super) fn has_copy_with(
         } else {
             config.protocol.recovers_values(config) && will_recover(node)
         }
-    });
-    is_on_server
-        || world
-            .unhandled()
-            .any(|envelope| message_carries(config, &envelope.message, key, value))
+    })
+}
+
+/// Iterates over the receivers of the messages that carry this value, and haven't been handled yet.
+pub(super) fn receivers_of(run: &CheckedRun<'_>, key: &Key, value: &Value) -> impl Iterator<Item = NodeId> {
+    let envelopes = run.world.unhandled();
+    let carriers = envelopes.filter(|envelope| message_carries(run.config, &envelope.message, key, value));
+    carriers.map(|envelope| envelope.to)
 }
 
 /// Whether a server has this value and may return it to a client.
