@@ -190,3 +190,14 @@ fn a_read_that_misses_a_lost_write_is_explained_by_the_loss() {
         "{difference}"
     );
 }
+
+#[test]
+fn an_authors_caption_and_buttons_need_no_setup() {
+    let schedule = "zoo replicated\nbutton \"check\" Bob: get card\nsay \"Check it.\"";
+
+    let mut reader = Reader::visit(&Start::parse([("schedule", schedule), ("versus", "raft")], library()).unwrap());
+
+    assert_eq!(reader.runs.caption().headline, "Check it.");
+    reader.send(CHECK_BUTTON);
+    assert!(result(&mut reader).contains("Bob"));
+}

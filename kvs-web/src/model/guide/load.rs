@@ -92,7 +92,8 @@ impl GuidedPlayer {
         }
 
         let is_empty = start.at == Time::ZERO && self.player.recording().inputs().is_empty();
-        if is_empty && is_free_play {
+        let has_own_story = start.opening.as_ref().is_some_and(|opening| opening.has_words());
+        if is_empty && is_free_play && !has_own_story {
             // The store's own buttons have keys and values that read well.
             let store = self.player.config().store.as_ref();
             self.opening = store.and_then(|store| Opening::new(store, &self.catalog)).map(Rc::new);

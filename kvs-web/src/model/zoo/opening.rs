@@ -181,6 +181,11 @@ impl Opening {
             .count()
     }
 
+    /// Whether the schedule has a caption, a task or a button.
+    pub(crate) fn has_words(&self) -> bool {
+        !self.caption.headline.is_empty() || self.task.is_some() || !self.header.buttons.is_empty()
+    }
+
     /// Whether a run is this opening, without a change.
     pub fn is_unchanged(&self, run: &Recording) -> bool {
         *run == self.recording
