@@ -57,7 +57,7 @@ impl Sharding {
             .filter(|shard| self.waiting_for.contains(&shard.name) && !self.is_lost_source(&shard.name));
         let mut senders = self.possible_holders();
         senders.extend(old_owners.flat_map(|shard| shard.nodes.iter().copied()));
-        for node in senders.iter() {
+        for node in &senders {
             cx.send_common(*node, Message::HandoffRequest { epoch: self.epoch() });
         }
     }

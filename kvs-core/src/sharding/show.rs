@@ -55,6 +55,7 @@ impl Sharding {
             let blocked = parked.iter().filter(|request| {
                 matches!(request.op, KVSOperation::GetAll) || request.op.keys().iter().any(comes_from_shard)
             });
+            // A wait is over with the answer of any one of its servers, so name only one of those that all must answer.
             let senders: Vec<NodeId> = if self.is_lost_source(&shard.name) {
                 self.possible_holders().iter().copied().take(1).collect()
             } else {

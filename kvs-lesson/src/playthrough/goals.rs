@@ -101,9 +101,10 @@ impl Playthrough {
             Some(words) => words.into(),
             None => narrate_last_action(solution, player).unwrap_or_default(),
         });
-        self.has_won_another_way = winner == Success::Reader
-            && (part.last_question.as_ref())
-                .is_some_and(|question| !solution.describes(&question.text, &mut self.goal_checker, player));
+        self.has_won_another_way = match (winner, &part.last_question) {
+            (Success::Reader, Some(question)) => !solution.describes(&question.text, &mut self.goal_checker, player),
+            _ => false,
+        };
         self.has_played_on = false;
     }
 

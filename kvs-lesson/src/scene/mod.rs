@@ -261,14 +261,20 @@ fn stated_guarantees(schedule: &Schedule) -> Vec<Guarantee> {
 
 /// Returns the most recent note at each node.
 fn latest_notes(cues: &mut dyn Iterator<Item = &Cue>) -> Vec<(NodeId, String)> {
-    let mut notes: Vec<(NodeId, String)> = Vec::new();
+    let mut notes: Vec<(NodeId, Time, String)> = Vec::new();
     for cue in cues {
-        if let CueEffect::Note(node, text) = &cue.effect {
-            notes.retain(|(other, _)| other != node);
-            notes.push((*node, text.clone()));
-        }
+        let CueEffect::Note(node, text) = &cue.effect else {
+            continue;
+        };
+        let earlier = notes.extract_if(.., |(other, ..)| other == node).next();
+        let text = match earlier {
+            // Nobody would ever see the earlier one.
+            Some((_, at, earlier)) if at == cue.at => format!("{earlier} · {text}"),
+            _ => text.clone(),
+        };
+        notes.push((*node, cue.at, text));
     }
-    notes
+    notes.into_iter().map(|(node, _, text)| (node, text)).collect()
 }
 
 /// Returns the distinct operations that are requested by the scene's buttons or in its first run. Each comes with the

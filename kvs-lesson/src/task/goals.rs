@@ -6,7 +6,7 @@
 
 use kvs_check::Verdict;
 use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{KVSOperation, Key, Outcome, Value};
+use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;
 use kvs_sim::schedule::{Control, ExpectedOutcome, SceneHeader, Slider, Statement, Task};
@@ -14,7 +14,7 @@ use kvs_sim::world::Moment;
 use kvs_sim::{Input, Operation};
 
 use super::moves::{Fault, is_request_of, takes_step};
-use super::view::{RunView, Verdicts};
+use super::view::{RunView, Verdicts, values_read};
 
 /// All that must hold at one moment for a task to be won.
 #[derive(Debug, PartialEq)]
@@ -354,13 +354,6 @@ fn premises(authors: &RunView<'_>, start: Time) -> Vec<Premise> {
         }
     }
     premises
-}
-
-fn values_read(operation: &Operation) -> Option<&[Value]> {
-    match &operation.ended.as_ref()?.outcome {
-        Outcome::Ok(response) => response.values(),
-        _ => None,
-    }
 }
 
 fn writes(input: &Input, key: &Key) -> bool {

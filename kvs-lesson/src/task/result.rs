@@ -5,6 +5,7 @@
 
 use kvs_player::Player;
 use kvs_process::model::{KVSOperation, KVSResponse, Key, Outcome, Value};
+use kvs_process::process::NodeId;
 use kvs_process::store::ClusterConfig;
 use kvs_process::time::Span;
 use kvs_sim::schedule::{Statement, Task};
@@ -14,7 +15,7 @@ use kvs_sim::{Input, Links, Recording};
 use super::moves::{Fault, is_repair, is_request_of};
 use super::solution::{Solution, Step};
 use super::trial::Trial;
-use super::view::{GoalChecker, RunView, Verdicts};
+use super::view::{GoalChecker, RunView, Verdicts, values_read};
 
 /// Takes the place of an explanation that the author has written for another store.
 const WITH_OTHER_SETTING: &str = "That works with your setting, too.";
@@ -162,14 +163,28 @@ impl<'a> Win<'a> {
         rehearsal.is_some_and(|rehearsal| rehearsal.step_times().len() <= missing)
     }
 
-    /// Whether each person whom the text names has made a request, if she does in the solution.
+    /// Whether each person whom the text names has made a request, if she does in the solution, and has read nothing
+    /// else than there.
     fn has_requests_of_named_people(&self) -> bool {
         let clients = self.run.config.client_ids();
         let mut named = clients.filter(|client| self.text.contains(self.run.names.name(*client)));
         named.all(|client| {
             let asks = |input: &Input| is_request_of(client, input);
-            !self.steps.iter().any(asks) || self.moves.iter().copied().any(asks)
+            !self.steps.iter().any(asks) || (self.moves.iter().copied().any(asks) && self.has_read_the_same(client))
         })
+    }
+
+    fn has_read_the_same(&self, client: NodeId) -> bool {
+        let Some(values) = self.run.last_operation(client).and_then(values_read) else {
+            return true;
+        };
+        let mut authors = self
+            .solution
+            .reads
+            .iter()
+            .filter(|(reader, _)| *reader == client)
+            .peekable();
+        authors.peek().is_none() || authors.any(|(_, wanted)| self.are_same_values(values, wanted))
     }
 
     /// Whether the servers that the reader has left down are the solution's. Words about a crash take for granted that
@@ -214,10 +229,7 @@ impl<'a> Win<'a> {
             let values = response.as_ref().and_then(KVSResponse::values);
             values.unwrap_or_default().to_vec()
         };
-        let is_same = |server, key| match (&stored(&hers, server, key)[..], &stored(&authors, server, key)[..]) {
-            ([value], [wanted]) => self.is_same_value(value, wanted),
-            (values, wanted) => values == wanted,
-        };
+        let is_same = |server, key| self.are_same_values(&stored(&hers, server, key), &stored(&authors, server, key));
         let mut keys = self.steps.iter().filter_map(key_of);
         keys.all(|key| self.run.config.server_ids().all(|server| is_same(server, key)))
     }
@@ -319,6 +331,13 @@ impl<'a> Win<'a> {
             | (Input::Slow { node, .. }, Input::Slow { node: wanted, .. }) => node == wanted,
             (Input::OpenTraffic(_), Input::OpenTraffic(_)) | (Input::Traffic(_), Input::Traffic(_)) => true,
             _ => made == step,
+        }
+    }
+
+    fn are_same_values(&self, values: &[Value], wanted: &[Value]) -> bool {
+        match (values, wanted) {
+            ([value], [wanted]) => self.is_same_value(value, wanted),
+            _ => values == wanted,
         }
     }
 

@@ -5,6 +5,7 @@ use std::mem;
 
 use kvs_draw::stage::RequestButton;
 use kvs_player::{Player, Speed};
+use kvs_process::model::Value;
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Names};
 use kvs_process::time::{Span, Time};
@@ -14,7 +15,7 @@ use kvs_sim::{Input, Recording, Runner};
 
 use super::goals::{Goals, Unmet};
 use super::moves::{instruction, takes_step};
-use super::view::{GoalChecker, RunView};
+use super::view::{GoalChecker, RunView, values_read};
 
 /// The simulated time between two clicks, unless the scene is slower. It is enough for messages to arrive, so that a
 /// trial wins no race that a person would lose.
@@ -36,6 +37,8 @@ pub(crate) struct Solution {
     pub(crate) setup_len: usize,
     /// The requests that the scene's buttons send.
     pub(super) offered_requests: Vec<Input>,
+    /// The values that each client has read last, after each line of the solution.
+    pub(super) reads: Vec<(NodeId, Vec<Value>)>,
     /// The least time between two steps.
     pub(super) click_pause: Span,
 }
@@ -150,6 +153,7 @@ pub(crate) struct SolutionBuilder {
     start: Time,
     setup_len: usize,
     lines: Vec<ExecutedLine>,
+    reads: Vec<(NodeId, Vec<Value>)>,
     /// The time and the number of inputs after the last line.
     reached: (Time, usize),
     /// The author's run after the last line at which all goals held, apart from those about guarantees.
@@ -165,6 +169,7 @@ impl SolutionBuilder {
             start: runner.now(),
             setup_len: runner.inputs().len(),
             lines: Vec::new(),
+            reads: Vec::new(),
             reached: (runner.now(), runner.inputs().len()),
             winning: None,
         }
@@ -182,6 +187,11 @@ impl SolutionBuilder {
 
         let names = Names::new(runner.config());
         let run = view_of(runner, &names, observed);
+        for client in runner.config().client_ids() {
+            let last = run.last_operation(client);
+            self.reads
+                .extend(last.and_then(values_read).map(|values| (client, values.to_vec())));
+        }
         if self.task.goals.iter().all(|goal| run.has_state(goal)) {
             self.winning = Some((runner.clone(), observed.clone()));
         }
@@ -209,6 +219,7 @@ impl SolutionBuilder {
             start: self.start,
             setup_len: self.setup_len,
             offered_requests: offered_requests.collect(),
+            reads: self.reads,
             click_pause: pause_at_speed.map_or(CLICK_PAUSE, |pause| pause.min(CLICK_PAUSE)),
         }
     }

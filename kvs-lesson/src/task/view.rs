@@ -5,6 +5,7 @@
 
 use kvs_check::{Budget, Verdict};
 use kvs_player::Player;
+use kvs_process::model::{Outcome, Value};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Guarantee, Names};
 use kvs_process::time::{Span, Time};
@@ -50,6 +51,14 @@ impl<'a> RunView<'a> {
             last_operation: &|client| self.last_operation(client),
         };
         state.check(expectation).is_ok()
+    }
+}
+
+/// Returns the values that an operation has returned, if it is a read that has succeeded.
+pub(super) fn values_read(operation: &Operation) -> Option<&[Value]> {
+    match &operation.ended.as_ref()?.outcome {
+        Outcome::Ok(response) => response.values(),
+        _ => None,
     }
 }
 

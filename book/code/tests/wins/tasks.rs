@@ -277,3 +277,34 @@ fn a_value_that_looks_like_the_id_of_a_node_stays_in_the_authors_words() {
 
     assert_eq!(words(&reader).headline, "Let Bob find the seat C1 on Tokyo.");
 }
+
+#[test]
+fn words_about_a_read_are_not_shown_if_it_has_found_something_else() {
+    let mut reader = at_task_of(&two_buttons(
+        r#"task "Let Bob read what Alice wrote."
+        goal Alice ok
+        done "Bob has read it."
+        Alice: put x=1 -> Berlin  expect ok
+        run 3s
+        Bob: get x -> Tokyo  expect 1"#,
+    ));
+
+    play(&mut reader, "Bob: get x -> Tokyo; Alice: put x=1 -> Berlin");
+
+    assert!(!result(&reader).contains("Bob has read it"), "{}", result(&reader));
+}
+
+#[test]
+fn two_notes_of_one_instant_are_both_shown() {
+    let reader = at_task_of(&two_buttons(
+        r#"task "Let Alice write."
+        goal Alice ok
+        note Berlin "leads"
+        note Berlin "is slow"
+        Alice: put x=1 -> Berlin  expect ok"#,
+    ));
+
+    let notes = reader.playthrough().stage_options(&reader.player).notes;
+
+    assert_eq!(notes, [(NodeId(0), "leads · is slow".into())]);
+}

@@ -28,6 +28,7 @@ use alloc::string::String;
 use alloc::vec::Vec;
 use core::num::NonZeroU32;
 
+use kvs_process::model::Key;
 use kvs_process::store::{Catalog, ClusterConfig, Names};
 
 use self::config::UnknownNodes;
@@ -75,11 +76,12 @@ fn data_like_ids(schedule: &Schedule) -> Vec<String> {
         let Statement::Call { call, .. } = statement else {
             continue;
         };
-        let keys = call.op.keys().into_iter().map(|key| key.as_str().into());
-        let values = call.op.puts().into_iter().map(|(_, value)| value.as_str().into());
-        for word in keys.chain(values).collect::<Vec<String>>() {
-            if names.node(&word).is_some_and(|node| names.standard(node) == word) && !data.contains(&word) {
-                data.push(word);
+        let mut words: Vec<&str> = call.op.keys().iter().map(Key::as_str).collect();
+        words.extend(call.op.puts().into_iter().map(|(_, value)| value.as_str()));
+        for word in words {
+            let is_id = names.node(word).is_some_and(|node| names.standard(node) == word);
+            if is_id && data.iter().all(|known| known != word) {
+                data.push(word.into());
             }
         }
     }
