@@ -1,0 +1,118 @@
+//! Generated clusters have no flaw, and nothing in them moves.
+
+use kvs_layout::cluster::{Cluster, ClusterLayout, Moment};
+use kvs_layout::{Icon, Item, Line, LineKind, PanelKind, Rect, Sheet};
+
+use crate::samples::Sampler;
+
+const WIDTHS: [f64; 5] = [320.0, 360.0, 480.0, 720.0, 1_000.0];
+const CLUSTERS: u64 = 400;
+
+/// Lays out each generated cluster at one of the widths, and collects the complaints about its sheets.
+fn assert_no_complaints(complaints_about: impl Fn(&Cluster, &[Sheet]) -> Vec<String>) {
+    let mut complaints = Vec::new();
+    for (seed, width) in (0..CLUSTERS).zip(WIDTHS.into_iter().cycle()) {
+        let cluster = Sampler::new(seed).cluster();
+        let font_size = if seed % 7 == 0 { 16.0 } else { 13.0 };
+        let layout = ClusterLayout::new(&cluster, width, font_size);
+        let sheets: Vec<Sheet> = cluster.moments.iter().map(|moment| layout.draw(moment)).collect();
+        let first = complaints_about(&cluster, &sheets).into_iter().next();
+        complaints.extend(first.map(|complaint| format!("seed {seed} at {width} px: {complaint}")));
+    }
+    assert!(
+        complaints.is_empty(),
+        "{} clusters:\n{}",
+        complaints.len(),
+        complaints.join("\n")
+    );
+}
+
+fn lines_of(sheet: &Sheet) -> impl Iterator<Item = &Line> {
+    sheet.items.iter().filter_map(|item| match item {
+        Item::Line(line) => Some(line),
+        _ => None,
+    })
+}
+
+fn cards_of(sheet: &Sheet) -> Vec<Rect> {
+    let cards = sheet.items.iter().filter_map(|item| match item {
+        Item::Panel(panel) if matches!(panel.kind, PanelKind::Card | PanelKind::DownCard) => Some(panel.area),
+        _ => None,
+    });
+    cards.collect()
+}
+
+#[test]
+fn no_moment_has_a_flaw() {
+    assert_no_complaints(|_, sheets| {
+        sheets
+            .iter()
+            .flat_map(Sheet::flaws)
+            .map(|flaw| flaw.to_string())
+            .collect()
+    });
+}
+
+#[test]
+fn the_cards_and_the_height_stay_as_they_are() {
+    assert_no_complaints(|cluster, sheets| {
+        assert_eq!(cards_of(&sheets[0]).len(), cluster.nodes.len());
+        let has_moved = |sheet: &&Sheet| sheet.size != sheets[0].size || cards_of(sheet) != cards_of(&sheets[0]);
+        sheets
+            .iter()
+            .filter(has_moved)
+            .map(|_| "something has moved".into())
+            .collect()
+    });
+}
+
+#[test]
+fn all_lines_are_level_or_upright() {
+    assert_no_complaints(|_, sheets| {
+        let parts = sheets.iter().flat_map(lines_of).flat_map(|line| line.points.windows(2));
+        let slanted = parts.filter(|ends| (ends[0].x - ends[1].x).abs().min((ends[0].y - ends[1].y).abs()) > 0.6);
+        slanted.map(|ends| format!("{ends:?} is slanted")).collect()
+    });
+}
+
+/// A cut has a wall across its wire, a cross or a button on it, or is listed below the picture.
+#[test]
+fn each_cut_is_marked() {
+    assert_no_complaints(|cluster, sheets| {
+        let unmarked = |(moment, sheet): (&Moment, &Sheet)| {
+            let cuts = moment.cuts.iter().filter(|cut| !is_marked(**cut, cluster, sheet));
+            cuts.map(|cut| format!("the cut {cut:?} has no mark"))
+                .collect::<Vec<_>>()
+        };
+        cluster.moments.iter().zip(sheets).flat_map(unmarked).collect()
+    });
+}
+
+fn is_marked([from, to]: [usize; 2], cluster: &Cluster, sheet: &Sheet) -> bool {
+    let parts_of = |line: &Line| -> Vec<Rect> {
+        line.points
+            .windows(2)
+            .map(|ends| Rect::from_points(ends[0], ends[1]))
+            .collect()
+    };
+    let mut marks: Vec<Rect> = Vec::new();
+    let mut listed = String::new();
+    for item in &sheet.items {
+        match item {
+            Item::Line(line) if line.kind == LineKind::Wall => marks.extend(parts_of(line)),
+            Item::Sign(sign) if sign.icon == Icon::Cross => marks.push(sign.area),
+            Item::Text(text) => listed.extend(text.words.split_whitespace()),
+            _ => {}
+        }
+    }
+    let is_own =
+        |line: &&Line| line.kind == LineKind::CutWire && line.nodes.contains(&from) && line.nodes.contains(&to);
+    let mut wire = lines_of(sheet).filter(is_own).flat_map(parts_of);
+
+    let [from, to] = [from, to].map(|node| {
+        let name = cluster.nodes[node].name.replace('\u{1}', r"\u{1}");
+        name.split_whitespace().collect::<String>()
+    });
+    let listings = [format!("{from}–{to}"), format!("{to}–{from}"), format!("{from}→{to}")];
+    wire.any(|part| marks.iter().any(|mark| mark.overlaps(part))) || listings.iter().any(|cut| listed.contains(cut))
+}
