@@ -1,6 +1,8 @@
 //! Draws clients as people: a card with an icon in the client's color, a name, the latest result, and buttons that send
 //! requests.
 
+use kvs_player::statements::Highlight;
+
 use super::frame::Frame;
 use super::layout::Seat;
 use super::shapes::{Anchor, FittedText, Phrase, TabStop, button, group, hit_rect, path, rect};
@@ -115,10 +117,13 @@ pub(super) fn draw_buttons(frame: &Frame<'_>) -> Vec<Element> {
                 line.text.insert(0, ' ');
             }
 
+            // If the page points at a link, that is the one marked move.
+            let is_marked =
+                view.options.marked_button == Some(index) && !matches!(frame.highlight, Highlight::Link(..));
             let action = element("g")
                 .key(index.to_string())
                 .class(Class::Action)
-                .class_if(view.options.marked_button == Some(index), Class::Marked)
+                .class_if(is_marked, Class::Marked)
                 .hue(view.hue_of(seat.client))
                 .with("data-button", index.to_string())
                 .with("aria-disabled", view.options.is_locked.to_string())
