@@ -39,7 +39,7 @@ fn default_picture_is_the_figure_of_the_schedule() {
     let figure = draw("", STORY);
 
     assert_contains(&figure, "data-figure=\"time\"");
-    assert_lacks(&figure, "class=\"cluster");
+    assert_lacks(&figure, "class=\"sheet");
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn picture_has_the_requested_width() {
 fn stage_and_figure_can_be_combined() {
     let both = draw("--show stage,time", STORY);
 
-    assert_contains(&both, "class=\"cluster");
+    assert_contains(&both, "class=\"sheet");
     assert_contains(&both, "data-figure=\"time\"");
 }
 

@@ -20,7 +20,7 @@ export const styles = () =>
 
 /** Does what `kvs_lesson::poster::styles` does, so that readers don't have to download the text with the program. */
 function posterStyles() {
-  const pictures = read("crates/kvs-draw/styles/stage.css") + read("crates/kvs-draw/styles/figures.css");
+  const pictures = ["stage", "sheet", "figures"].map((name) => read(`crates/kvs-draw/styles/${name}.css`)).join("");
   const css = `.kvs-poster {${pictures.replaceAll(":host", "&")}} ${read("kvs-lesson/src/poster/poster.css")}`;
   // Some site generators minify inline styles with tools that don't know nested rules.
   return lightningcss.transform({ code: Buffer.from(css), minify: true, include: lightningcss.Features.Nesting }).code;

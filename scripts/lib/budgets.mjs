@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { brotliCompressSync } from "node:zlib";
 
 const dist = process.argv[2];
-/** In KB, with the first worker. */
-const MOST = 2140;
+/** In KB, with the first worker. It returns to 2,100 once all pictures are laid out by kvs-layout. */
+const MOST = 2250;
 
 const [checksum] = /-[0-9a-f]{16}/.exec(readdirSync(dist).join());
 const sizes = new Map();

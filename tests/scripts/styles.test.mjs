@@ -9,7 +9,7 @@ import { read, root } from "../../scripts/build/tools.mjs";
 /** CSS that an image viewer may not support: variables, color schemes, transparent colors and at-rules. */
 const BROWSER_ONLY_CSS = /--|light-dark|transparent|#(\w{4}|\w{8})\b|@/;
 
-for (const name of ["stage.css", "figures.css"]) {
+for (const name of ["stage.css", "sheet.css", "figures.css"]) {
   const generated = withPlainColors(name);
 
   test(`the generated ${name} needs no browser`, () => {

@@ -2,38 +2,10 @@
 //!
 //! A color ("hue") is only a name here, such as `hue0`. The style sheets define it, as the CSS class `f-hue0`.
 
+pub use kvs_layout::Hue;
 use kvs_process::process::NodeId;
 use kvs_process::status::Term;
 use kvs_process::store::ClusterConfig;
-use strum::{Display, IntoStaticStr};
-
-/// A color. It is displayed as its name in the style sheets.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Display, IntoStaticStr)]
-#[cfg_attr(test, derive(strum::VariantArray))]
-#[strum(serialize_all = "lowercase")]
-#[expect(missing_docs, reason = "the style sheets define the colors")]
-pub enum Hue {
-    /// The color is inherited. Its name is empty.
-    #[default]
-    #[strum(serialize = "")]
-    None,
-    Hue0,
-    Hue1,
-    Hue2,
-    Hue3,
-    Hue4,
-    Term0,
-    Term1,
-    Term2,
-    Term3,
-    Term4,
-    Term5,
-    Term6,
-    Good,
-    Bad,
-    Muted,
-    Rule,
-}
 
 /// The color of requests that wait at a server.
 pub(crate) const QUEUE_HUE: Hue = Hue::Hue2;

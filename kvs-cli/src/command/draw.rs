@@ -40,7 +40,7 @@ pub(super) struct Arguments {
     /// The width in pixels
     #[arg(long, default_value_t = Still::DEFAULT_WIDTH, value_parser = clap::value_parser!(u16).range(300..))]
     width: u16,
-    /// The height of each picture in pixels; a figure with many rows is taller
+    /// The height of each picture in pixels; a figure with many rows is taller, and a small cluster takes its own
     #[arg(long, default_value_t = Still::DEFAULT_HEIGHT)]
     height: u16,
 }

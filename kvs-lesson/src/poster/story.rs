@@ -2,7 +2,7 @@
 
 use super::html::{NARROW, div, image, responsive, text};
 use super::{BlockKind, cover};
-use crate::scene::{FIRST_PASSAGE, FreezeFrame, Scene, ScenePart, Still, StillKind};
+use crate::scene::{FIRST_PASSAGE, FreezeFrame, Passage, Scene, ScenePart, Still, StillKind};
 
 /// The height of a narrow stage in pixels, as in a live scene. Its clients stand below its servers.
 const NARROW_STAGE_HEIGHT: f64 = 350.0;
@@ -42,8 +42,8 @@ fn run(scene: &Scene, part: &ScenePart, kind: BlockKind) -> String {
         BlockKind::Scene | BlockKind::Steps => scene.pictures(),
         BlockKind::Still => vec![scene.main_picture()],
     };
-    let passages = &part.passages[FIRST_PASSAGE..];
-    let ending = FreezeFrame::of_scene(scene, &part.passages, part.last().to, &pictures);
+    let passages: Vec<&Passage> = part.passages[FIRST_PASSAGE..].iter().collect();
+    let ending = FreezeFrame::of_scene(scene, part, part.last().to, &pictures);
 
     let (once, each_step): (Vec<_>, Vec<_>) = pictures.iter().partition(|picture| {
         let tells_whole_run = picture.shows_history() || scene.puzzle.is_some();
@@ -54,11 +54,14 @@ fn run(scene: &Scene, part: &ScenePart, kind: BlockKind) -> String {
         return wide_panel(&captions.join(" "), &ending, &once);
     }
 
-    let steps = FreezeFrame::map_passages(scene, passages, &each_step, |passage, frame| {
-        let caption = passage.text.as_str().unwrap_or_default();
-        panel(caption, &draw(frame, &each_step, NARROW))
-    });
-    let mut html = div("kvs-steps", &steps.concat());
+    let height_of = |picture| least_height(picture, NARROW);
+    let drawings = FreezeFrame::draw_passages(scene, part, &passages, &each_step, NARROW.into(), &height_of);
+    let mut steps = String::new();
+    for (passage, drawings) in passages.iter().zip(drawings) {
+        let images: String = drawings.into_iter().map(|drawing| image(drawing.root)).collect();
+        steps += &panel(passage.text.as_str().unwrap_or_default(), &images);
+    }
+    let mut html = div("kvs-steps", &steps);
     if !once.is_empty() {
         html += &wide_panel("", &ending, &once);
     }
@@ -75,13 +78,13 @@ fn panel(caption: &str, pictures: &str) -> String {
 }
 
 fn draw(frame: &FreezeFrame<'_>, pictures: &[StillKind], width: u32) -> String {
-    let mut html = String::new();
-    for &picture in pictures {
-        let height = match (picture, width) {
-            (StillKind::Stage, NARROW) => NARROW_STAGE_HEIGHT,
-            _ => Still::DEFAULT_HEIGHT.into(),
-        };
-        html += &image(frame.draw(picture, width.into(), height).root);
+    let draw = |picture: &StillKind| frame.draw(*picture, width.into(), least_height(*picture, width));
+    pictures.iter().map(|picture| image(draw(picture).root)).collect()
+}
+
+fn least_height(picture: StillKind, width: u32) -> f64 {
+    match (picture, width) {
+        (StillKind::Stage, NARROW) => NARROW_STAGE_HEIGHT,
+        _ => Still::DEFAULT_HEIGHT.into(),
     }
-    html
 }

@@ -4,13 +4,15 @@ use std::slice;
 
 use kvs_draw::board::Board;
 use kvs_draw::figure::{self, DisplayMode, Drawing, FigureNote, FigureOptions};
+use kvs_draw::sheet;
+use kvs_draw::stage::story::{self, Snapshot, Story};
 use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
 use kvs_player::Player;
 use kvs_process::store::{Figure, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 
-use super::{CueEffect, Passage, Scene, StillKind};
+use super::{CueEffect, FIRST_PASSAGE, Passage, Scene, ScenePart, StillKind};
 use crate::puzzle::{Attempt, Turn};
 
 /// The height in pixels that a [crowded](stage::is_crowded) stage needs.
@@ -20,6 +22,7 @@ const CROWDED_HEIGHT_MIN: f64 = 440.0;
 pub(crate) struct FreezeFrame<'a> {
     player: Player,
     options: StageOptions,
+    story: Story,
     /// Whether the stage is among the pictures.
     has_stage: bool,
     notes: Vec<FigureNote<'a>>,
@@ -38,6 +41,7 @@ impl<'a> FreezeFrame<'a> {
 
     fn of_player(player: Player, options: StageOptions) -> Self {
         Self {
+            story: Story::new(player.recording(), Time::ZERO),
             player,
             options,
             has_stage: false,
@@ -47,37 +51,66 @@ impl<'a> FreezeFrame<'a> {
         }
     }
 
-    /// Stops the author's run at a time in the last of `passages`. The earlier ones only supply the author's notes.
-    /// `pictures` are those that will be shown together.
-    pub(crate) fn of_scene(scene: &Scene, passages: &'a [Passage], at: Time, pictures: &[StillKind]) -> Self {
-        let recording = &passages[passages.len() - 1].recording;
-        Self::new(recording, at, StageOptions::default()).in_scene(scene, passages, at, pictures)
+    /// Stops one of the author's runs at a time. `pictures` are those that will be shown together.
+    pub(crate) fn of_scene(scene: &Scene, part: &'a ScenePart, at: Time, pictures: &[StillKind]) -> Self {
+        let begun = part.passages.partition_point(|passage| passage.from <= at).max(1);
+        let passages = &part.passages[..begun];
+        let mut frame = Self::new(&passages[begun - 1].recording, at, StageOptions::default());
+        frame.story = story_of(part);
+        frame.in_scene(scene, passages, at, pictures)
     }
 
-    /// Stops the author's run at the end of each of `passages`, and gives each of these frames to `draw`. A passage
-    /// that continues the one before it isn't played from the start again.
-    pub(crate) fn map_passages<T>(
+    /// Draws the `pictures` at the end of each of `passages`, which begin with those of `part`. The stage has the same
+    /// places in all of them. `height_of` returns the least height of a picture.
+    pub(crate) fn draw_passages(
         scene: &Scene,
-        passages: impl IntoIterator<Item = &'a Passage>,
+        part: &ScenePart,
+        passages: &[&'a Passage],
         pictures: &[StillKind],
-        mut draw: impl FnMut(&Passage, &Self) -> T,
-    ) -> Vec<T> {
-        let mut drawings = Vec::new();
+        width: f64,
+        height_of: &dyn Fn(StillKind) -> f64,
+    ) -> Vec<Vec<Drawing>> {
+        let story = story_of(part);
+        let mut snapshots = Vec::new();
+        // A stage that waits for the other snapshots is `None`.
+        let mut panels: Vec<Vec<Option<Drawing>>> = Vec::new();
         let mut last_player = None;
-        for passage in passages {
-            let Passage { recording, to, .. } = passage;
-            let stopped = match last_player.filter(|player| leads_to(player, recording)) {
-                Some(mut player) => {
-                    player.continue_to(recording.clone(), *to);
-                    Self::of_player(player, StageOptions::default())
+        for &passage in passages {
+            let mut frame =
+                Self::at_end_of(passage, last_player).in_scene(scene, slice::from_ref(passage), passage.to, pictures);
+            frame.story = story.clone();
+            let mut draw = |picture: &StillKind| match frame.snapshot_for(*picture) {
+                Some(snapshot) => {
+                    snapshots.push(snapshot);
+                    None
                 }
-                None => Self::new(recording, *to, StageOptions::default()),
+                None => Some(frame.draw(*picture, width, height_of(*picture))),
             };
-            let frame = stopped.in_scene(scene, slice::from_ref(passage), *to, pictures);
-            drawings.push(draw(passage, &frame));
+            panels.push(pictures.iter().map(&mut draw).collect());
             last_player = Some(frame.player);
         }
-        drawings
+
+        let sheets = story::lay_out(&snapshots, width);
+        let mut stages = sheets.iter().map(sheet::draw);
+        let mut complete = |panel: Vec<Option<Drawing>>| -> Vec<Drawing> {
+            let drawings = panel.into_iter();
+            drawings
+                .filter_map(|drawing| drawing.or_else(|| stages.next()))
+                .collect()
+        };
+        panels.into_iter().map(&mut complete).collect()
+    }
+
+    /// A passage that continues the run of `last_player` isn't played from the start again.
+    fn at_end_of(passage: &Passage, last_player: Option<Player>) -> Self {
+        let Passage { recording, to, .. } = passage;
+        match last_player.filter(|player| leads_to(player, recording)) {
+            Some(mut player) => {
+                player.continue_to(recording.clone(), *to);
+                Self::of_player(player, StageOptions::default())
+            }
+            None => Self::new(recording, *to, StageOptions::default()),
+        }
     }
 
     /// Adds what the scene shows at the time `at` of the last of `passages`.
@@ -99,14 +132,25 @@ impl<'a> FreezeFrame<'a> {
         self
     }
 
-    /// Draws a picture of this size in pixels. A figure with many rows, or a stage with many servers, is taller.
+    /// Draws a picture of this size in pixels. A figure with many rows, or a stage with many servers, is taller. The
+    /// stage of a small cluster is as high as its content.
     pub(crate) fn draw(&self, picture: StillKind, width: f64, height: f64) -> Drawing {
+        if let Some(stage) = story::lay_out(self.snapshot_for(picture).as_slice(), width).first() {
+            return sheet::draw(stage);
+        }
         match picture {
             StillKind::Stage if stage::is_crowded(self.player.config()) => {
                 self.draw_stage(width, height.max(CROWDED_HEIGHT_MIN))
             }
             StillKind::Stage => self.draw_stage(width, height),
             StillKind::Figure(figure) => self.draw_figure(figure, width, height),
+        }
+    }
+
+    fn snapshot_for(&self, picture: StillKind) -> Option<Snapshot> {
+        match picture {
+            StillKind::Stage => Snapshot::take(&self.player, &self.options, &self.story),
+            StillKind::Figure(_) => None,
         }
     }
 
@@ -142,6 +186,10 @@ impl<'a> FreezeFrame<'a> {
         };
         figure::draw(figure, &self.player, &options)
     }
+}
+
+fn story_of(part: &ScenePart) -> Story {
+    Story::new(&part.last().recording, part.passages[FIRST_PASSAGE].from)
 }
 
 /// Whether `recording` is the run of `player`, at most with further inputs.

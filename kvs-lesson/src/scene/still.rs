@@ -42,7 +42,8 @@ pub struct Still<'a> {
     pub pictures: &'a [StillKind],
     /// The width of the file, in pixels.
     pub width: f64,
-    /// The height of each picture, in pixels. A figure with many rows, or a stage with many servers, can be taller.
+    /// The height of each picture, in pixels. A figure with many rows, or a stage with many servers, can be taller. The
+    /// stage of a small cluster is as high as its content.
     pub height: f64,
 }
 
@@ -90,24 +91,21 @@ impl<'a> Still<'a> {
         let needs_strip = passages.len() > 1 && !shows_history && scene.puzzle.is_none();
 
         match moments {
-            Moments::Steps => return self.draw_strip(scene, &passages),
-            Moments::Story if needs_strip => return self.draw_strip(scene, &passages),
+            Moments::Steps => return self.draw_strip(scene, part, &passages),
+            Moments::Story if needs_strip => return self.draw_strip(scene, part, &passages),
             Moments::End | Moments::Story => {
-                self.add_moment(&mut panel, scene, &part.passages, part.last().to);
+                self.add_moment(&mut panel, scene, part, part.last().to);
                 if is_first_part && let Some(game) = scene.solved_game(self.width) {
                     panel.add(game);
                 }
             }
-            Moments::At(time) => {
-                let begun = part.passages.partition_point(|passage| passage.from <= time).max(1);
-                self.add_moment(&mut panel, scene, &part.passages[..begun], time);
-            }
+            Moments::At(time) => self.add_moment(&mut panel, scene, part, time),
         }
         self.render_single(title, panel)
     }
 
     /// Draws a captioned panel for the end of each passage.
-    fn draw_strip(&self, scene: &Scene, passages: &[&Passage]) -> String {
+    fn draw_strip(&self, scene: &Scene, part: &ScenePart, passages: &[&Passage]) -> String {
         let columns = floor_to_usize((self.width + GAP) / (PANEL_WIDTH_MIN + GAP)).clamp(1, passages.len());
         let width = (self.width + GAP) / columns as f64 - GAP;
 
@@ -123,9 +121,7 @@ impl<'a> Still<'a> {
             }
         }
 
-        let moments = FreezeFrame::map_passages(scene, passages.iter().copied(), self.pictures, |_, frame| {
-            self.draw_pictures(frame, width)
-        });
+        let moments = FreezeFrame::draw_passages(scene, part, passages, self.pictures, width, &|_| self.height);
         for (panel, drawings) in panels.iter_mut().zip(moments) {
             // A screen reader gets only the captions. Describing every picture would take too long to listen to.
             panel.is_described = !panel.description.is_empty();
@@ -178,20 +174,12 @@ impl<'a> Still<'a> {
             .into_svg_file(STYLES)
     }
 
-    /// Adds the pictures of the time `at` to `panel`. That time must lie in the last of `passages`; the earlier ones
-    /// are only needed for the author's notes.
-    fn add_moment(&self, panel: &mut StillPanel, scene: &Scene, passages: &[Passage], at: Time) {
-        let frame = FreezeFrame::of_scene(scene, passages, at, self.pictures);
-        for drawing in self.draw_pictures(&frame, panel.width) {
-            panel.add(drawing);
+    /// Adds the pictures of the time `at` to `panel`.
+    fn add_moment(&self, panel: &mut StillPanel, scene: &Scene, part: &ScenePart, at: Time) {
+        let frame = FreezeFrame::of_scene(scene, part, at, self.pictures);
+        for picture in self.pictures {
+            panel.add(frame.draw(*picture, panel.width, self.height));
         }
-    }
-
-    fn draw_pictures(&self, frame: &FreezeFrame<'_>, width: f64) -> Vec<Drawing> {
-        let pictures = self.pictures.iter();
-        pictures
-            .map(|picture| frame.draw(*picture, width, self.height))
-            .collect()
     }
 }
 

@@ -7,3 +7,4 @@ mod moved_sections;
 mod navigation;
 mod pages;
 mod reports;
+mod sheets;

@@ -7,6 +7,7 @@ mod experiments;
 mod pictures;
 mod playing;
 mod searches;
+mod sheets;
 mod suggestions;
 
 use std::path::Path;

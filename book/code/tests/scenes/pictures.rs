@@ -29,9 +29,7 @@ fn both_servers_show_both_concurrent_values_with_their_dots() {
 
     // The tea was Berlin's first write.
     assert_eq!(words_in(&stage).matches("Berlin 2, Berlin 3").count(), 2);
-    for cart in [">tea+milk<", ">tea+eggs<"] {
-        assert_eq!(stage.matches(cart).count(), 2, "`{cart}` in: {}", words_in(&stage));
-    }
+    assert_eq!(words_in(&stage).matches("cart = tea+milk and tea+eggs").count(), 2, "{}", words_in(&stage));
 }
 
 #[test]

@@ -124,12 +124,12 @@ impl Look {
     }
 }
 
-impl Hue {
+impl From<Hue> for Look {
     /// Returns the look that sets only this color.
-    pub(super) fn look(self) -> Look {
-        match self {
-            Self::None => PLAIN,
-            _ => PLAIN.with(self.into()),
+    fn from(hue: Hue) -> Self {
+        match hue {
+            Hue::None => PLAIN,
+            _ => PLAIN.with(hue.into()),
         }
     }
 }
@@ -146,7 +146,7 @@ impl Add<Hue> for Look {
     type Output = Self;
 
     fn add(self, hue: Hue) -> Self {
-        self + hue.look()
+        self + Self::from(hue)
     }
 }
 
@@ -169,7 +169,7 @@ mod tests {
         let unstyled = [PLAIN, FRESH, ARRIVING, MOVED];
         let mut looks = declared_classes();
         assert!(looks.contains(&STRONG), "the constants weren't found");
-        looks.extend(Hue::VARIANTS.iter().map(|hue| hue.look()));
+        looks.extend(Hue::VARIANTS.iter().copied().map(Look::from));
 
         for look in looks.iter().filter(|look| !unstyled.contains(look)) {
             let selector = format!(".{}", look.class_attribute());

@@ -158,7 +158,7 @@ impl<'a> OrderFigure<'a> {
         let tone = if is_in_proof {
             BAD + THICK
         } else {
-            self.hue_of_lane(bar.lane).look()
+            Look::from(self.hue_of_lane(bar.lane))
         };
         // Fade the bar if the guarantee ignores real time. The operation may then take effect outside of its bar, so
         // the bar matters less.
@@ -183,7 +183,7 @@ impl<'a> OrderFigure<'a> {
         let is_checked = arrangement.must_explain(bar);
         let is_wrong = arrangement.is_wrong_read(arrangement.position(index), self.puzzle);
         let tone = if bar.is_write {
-            self.hue_of_lane(bar.lane).look()
+            Look::from(self.hue_of_lane(bar.lane))
         } else if is_wrong {
             BAD
         } else if is_checked {
@@ -299,7 +299,7 @@ fn draw_value(canvas: &mut Canvas, extent: Extent, top: f64, hue: Hue, value: &s
     );
     if text_width(PLAIN, value) < extent.length() {
         canvas.text(
-            hue.look(),
+            Look::from(hue),
             point(extent.start.midpoint(extent.end), top + VALUE_HEIGHT / 2.0),
             MIDDLE,
             value,

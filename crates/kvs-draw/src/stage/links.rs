@@ -191,7 +191,7 @@ fn draw_link(frame: &Frame<'_>, (a, b): (NodeId, NodeId), tab_stop: TabStop, lab
 /// Returns the server to which a client's link is drawn. This is the first of the following that exists: the server
 /// that the client was moved to, the proxy, the server that the client is waiting for, the server that it has dealt
 /// with last, or the server that will get its next request.
-fn server_of(view: &ClusterView<'_>, person: NodeId) -> Option<NodeId> {
+pub(super) fn server_of(view: &ClusterView<'_>, person: NodeId) -> Option<NodeId> {
     let client = view.world.node(person).as_client()?;
     if let Some(server) = view.player.sim().connection_of(person).or(view.config.proxy()) {
         return Some(server);
@@ -225,7 +225,7 @@ fn server_of(view: &ClusterView<'_>, person: NodeId) -> Option<NodeId> {
 }
 
 /// Whether two servers talk to each other regularly enough to get a link. `one` must have the lower ID.
-fn are_peers(view: &ClusterView<'_>, one: NodeId, other: NodeId) -> bool {
+pub(super) fn are_peers(view: &ClusterView<'_>, one: NodeId, other: NodeId) -> bool {
     let config = view.config;
     if config.proxy() == Some(other) {
         // The proxy forwards each request to a server at the client's site. The nth client is at the nth site.

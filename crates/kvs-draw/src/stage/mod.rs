@@ -7,6 +7,8 @@
 //! Rectangles are stored, and pills move. A card's text stays inside its card, and a pill stays on its route, which
 //! passes behind no card. The few other texts, such as an author's notes, get their places from `Labels`.
 //!
+//! A still picture of a small cluster is instead selected by [`story`], and laid out by `kvs_layout`.
+//!
 //! Figures borrow two of its *pieces*, so that all pictures look alike: the `ServerCard` and the `Token`.
 //!
 //! The stage works for any protocol. It draws what it finds in each server's
@@ -35,6 +37,7 @@ mod rumor;
 mod servers;
 mod shapes;
 mod speech;
+pub mod story;
 mod style;
 mod timeouts;
 mod token;

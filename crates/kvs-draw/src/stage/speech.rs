@@ -92,7 +92,7 @@ impl Speaker<'_> {
     }
 
     /// Describes a new subscription or its latest notification, unless a call or a reply has followed it.
-    fn notification(&self) -> Option<Speech> {
+    pub(super) fn notification(&self) -> Option<Speech> {
         if !self.view.config.supports(OperationKind::Subscribe) {
             return None;
         }

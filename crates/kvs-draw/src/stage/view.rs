@@ -193,6 +193,12 @@ impl<'a> ClusterView<'a> {
         writer.map_or(MUTED_HUE, |client| self.hue_of(client))
     }
 
+    /// Like [`hue_of_value`](Self::hue_of_value), but the color of text in place of gray.
+    pub(super) fn strong_hue_of_value(&self, key: &Key, value: &Value) -> Hue {
+        let writer = self.recent_writes.writer_of(key, value);
+        writer.map_or(Hue::None, |client| self.hue_of(client))
+    }
+
     /// Returns a suffix such as ` v2` if the store has conditional puts, for which clients need the version. Other
     /// stores get no suffix, because their versions are internal, such as the timestamps of transactions.
     pub(super) fn version_suffix(&self, version: Version) -> String {

@@ -9,6 +9,7 @@ mod moves;
 mod quorums;
 mod rumors;
 mod servers;
+mod stories;
 mod values;
 mod walls;
 

@@ -118,7 +118,7 @@ impl RequestBars<'_> {
 
         let OutcomeLabel { tone, text: outcome } = self.outcome(bar);
         let fill = if tone == Tone::Normal {
-            self.run.hue_of(bar.operation.client()).look()
+            Look::from(self.run.hue_of(bar.operation.client()))
         } else {
             tone.look()
         };
@@ -156,7 +156,7 @@ impl RequestBars<'_> {
         let x = area.middle().x;
         let labels = [
             (BOLD + tone.look(), outcome, area.bottom, LINE / 2.0),
-            (hue.look(), request, area.top, -LINE / 2.0),
+            (Look::from(hue), request, area.top, -LINE / 2.0),
         ];
         for (look, text, end, outward) in labels {
             let beside = [

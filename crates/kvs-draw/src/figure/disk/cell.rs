@@ -114,7 +114,7 @@ impl RecordCell {
         let ink = match self.style {
             CellStyle::Plain => BARE + hue,
             CellStyle::Tombstone | CellStyle::Torn => INVERSE,
-            CellStyle::File | CellStyle::Unsynced | CellStyle::Unreachable => hue.look(),
+            CellStyle::File | CellStyle::Unsynced | CellStyle::Unreachable => Look::from(hue),
             CellStyle::Lost => BAD,
         };
         let font = font(canvas);

@@ -11,7 +11,7 @@ use super::layout::NAMES_Y;
 use super::steps::{self, LaneStepKind};
 use crate::colors::{Hue, MUTED_HUE};
 use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE, START, text_width};
-use crate::figure::look::{AREA, DASHED, MUTED, PLAIN, STROKE, STRONG};
+use crate::figure::look::{AREA, DASHED, Look, MUTED, PLAIN, STROKE, STRONG};
 use crate::geometry::{Extent, point};
 
 /// The distance between the strips of neighboring keys.
@@ -147,7 +147,11 @@ impl LanesFigure<'_> {
         };
 
         if let Some(label) = label {
-            let look = if period.is_locked { period.hue.look() } else { STRONG };
+            let look = if period.is_locked {
+                Look::from(period.hue)
+            } else {
+                STRONG
+            };
             let center = axis.point_at((period.start + end) / 2.0, across);
             canvas.text_in(
                 look,

@@ -9,7 +9,7 @@ use kvs_sim::Input;
 use super::{LoadFigure, rounded};
 use crate::colors::Hue;
 use crate::figure::canvas::{Canvas, LINE, MARGIN, MIDDLE, spot};
-use crate::figure::look::{BAD, GOOD, MUTED, PLAIN, RULE, STROKE, STRONG};
+use crate::figure::look::{BAD, GOOD, Look, MUTED, PLAIN, RULE, STROKE, STRONG};
 use crate::figure::{RunView, format_duration};
 use crate::geometry::point;
 
@@ -124,7 +124,7 @@ impl LoadPhase<'_> {
         } else if width > LONG_RATE_WIDTH {
             canvas.label(STRONG + Hue::Hue0, &format!("{rate} requests a second"), &first_line);
         } else {
-            canvas.label(Hue::Hue0.look(), &format!("{rate}/s"), &first_line);
+            canvas.label(Look::from(Hue::Hue0), &format!("{rate}/s"), &first_line);
         }
 
         let Cohort { called, answered, .. } = self.requests;

@@ -146,7 +146,7 @@ impl<'a> RateChart<'a> {
                 narrow_spot: spot(right, below_chart, END),
             },
             LegendEntry {
-                look: Hue::Hue0.look(),
+                look: Look::from(Hue::Hue0),
                 name: "new requests",
                 short_name: "new",
                 rate: called,
@@ -159,7 +159,7 @@ impl<'a> RateChart<'a> {
         }
         if last.requests.retried != first.requests.retried {
             entries.push(LegendEntry {
-                look: Hue::Hue1.look(),
+                look: Look::from(Hue::Hue1),
                 name: "retries",
                 short_name: "retries",
                 rate: sent - called,

@@ -12,7 +12,7 @@ use super::{LEGEND_GAP, LoadFigure, busy_percent, fill_below};
 use crate::colors::QUEUE_HUE;
 use crate::figure::canvas::{Canvas, END, LINE, MARGIN, MIDDLE, START, spot, text_width};
 use crate::figure::faults::{FaultSpan, FaultTarget};
-use crate::figure::look::{AREA, BAD, BAND, PLAIN, RULE, STROKE, STRONG, THICK};
+use crate::figure::look::{AREA, BAD, BAND, Look, PLAIN, RULE, STROKE, STRONG, THICK};
 use crate::geometry::{Point, point};
 
 /// Queues up to this length are not worth a label.
@@ -59,7 +59,12 @@ impl<'a> QueueRow<'a> {
         let name = self.figure.run.name(self.node);
         canvas.text(STRONG, point(MARGIN, self.middle()), START, name);
         if self.height > 3.0 * LINE {
-            canvas.text(QUEUE_HUE.look(), point(MARGIN, self.middle() + LINE), START, "queue");
+            canvas.text(
+                Look::from(QUEUE_HUE),
+                point(MARGIN, self.middle() + LINE),
+                START,
+                "queue",
+            );
         }
         canvas.line(
             STROKE + RULE,
@@ -148,7 +153,7 @@ impl<'a> QueueRow<'a> {
         } else {
             spot(right + LEGEND_GAP, y, START)
         };
-        canvas.label(QUEUE_HUE.look() + STRONG, &format!("queue: {waiting}"), &[at_end]);
+        canvas.label(Look::from(QUEUE_HUE) + STRONG, &format!("queue: {waiting}"), &[at_end]);
 
         // The rows have no vertical axis, so label the highest peak to give a scale. Skip this if the queue's current
         // length, which is already labeled, is at least half the peak, or if `label_phase` will describe the queue.

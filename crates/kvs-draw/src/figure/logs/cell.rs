@@ -31,7 +31,7 @@ pub(super) fn draw(run: RunView<'_>, canvas: &mut Canvas, log: &ServerLog<'_>, i
 
     let mut lines = if let Some(entry) = current {
         let shape = if is_committed(entry) { TINT + FIRM } else { OUTLINE };
-        canvas.rect(entry_hue(run, entry).look() + shape, top_left, size);
+        canvas.rect(Look::from(entry_hue(run, entry)) + shape, top_left, size);
         entry_lines(run, entry, replaced, size)
     } else if log.is_compacted(index) {
         canvas.rect(TINT + MUTED, top_left, size);

@@ -82,7 +82,7 @@ impl<'a> ColumnFooter<'a> {
         let (look, text) = match verdict {
             EntryVerdict::Pending => (MUTED, "not yet"),
             // The color shows which of the competing entries is being counted.
-            EntryVerdict::Contested => (entry_hue(self.figure.run, entry).look(), "not yet"),
+            EntryVerdict::Contested => (Look::from(entry_hue(self.figure.run, entry)), "not yet"),
             EntryVerdict::Unprotected => (MUTED, "applied"),
             EntryVerdict::Committed => (GOOD, "committed"),
             EntryVerdict::Disputed => (BAD, "disputed"),

@@ -152,7 +152,7 @@ impl<'a> RingCircle<'a> {
                 .zip(insets.iter().cycle())
                 .filter(|(key, _)| key.shard == shard && key.has_moved == has_moved)
                 .map(|(key, inset)| self.inside_ring(key.at, *inset));
-            draw_dots(canvas, hue.look() + fade, diameter, centers);
+            draw_dots(canvas, Look::from(hue) + fade, diameter, centers);
         }
     }
 
@@ -175,7 +175,7 @@ impl<'a> RingCircle<'a> {
             let short_name: String = name.chars().take(TOKEN_LABEL_CHARS).collect();
 
             let at = self.on_ring(arc.to);
-            let is_labeled = canvas.label(hue.look(), &short_name, &[Spot { at, anchor: MIDDLE }]);
+            let is_labeled = canvas.label(Look::from(hue), &short_name, &[Spot { at, anchor: MIDDLE }]);
             let radius = if is_labeled {
                 TOKEN_RADIUS
             } else {

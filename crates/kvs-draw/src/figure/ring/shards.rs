@@ -120,7 +120,7 @@ impl<'a> ShardRows<'a> {
         } else {
             PLAIN
         };
-        self.fill_grid(canvas, hue.look() + fade, 0..stayed, y);
+        self.fill_grid(canvas, Look::from(hue) + fade, 0..stayed, y);
 
         let Some(previous_view) = self.figure.previous_view else {
             return stayed;

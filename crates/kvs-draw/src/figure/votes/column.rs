@@ -89,7 +89,7 @@ impl<'a> RoundColumn<'a> {
             self.write(canvas, STRONG + self.hue(), y, &format!("{leader} asks"));
         }
 
-        self.write(canvas, self.hue().look(), y + LINE, &self.title());
+        self.write(canvas, Look::from(self.hue()), y + LINE, &self.title());
 
         let question = match self.round.id {
             RoundId::Accept(_, slot) if is_too_wide(&self.round.question) => &format!("slot {slot}"),

@@ -20,7 +20,7 @@ pub(super) use self::grid::is_chain;
 use self::grid::{Blocks, Grid};
 use self::ring::Pathfinder;
 pub(super) use self::route::Route;
-pub(super) use self::scale::{CROWN_EMS, CardShape, KEYS_MAX, Scale};
+pub(super) use self::scale::{CROWN_EMS, CardShape, FIELDS_MAX, KEYS_MAX, Scale};
 use self::scale::{Detail, Needs, scales};
 pub(super) use self::seats::Seat;
 use self::seats::Seating;

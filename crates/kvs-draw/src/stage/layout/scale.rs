@@ -27,7 +27,7 @@ const SMALL_CARD_FONT_SIZE: f64 = 12.0;
 /// No card has room for more keys than this, so the others aren't even read.
 pub(crate) const KEYS_MAX: usize = 6;
 /// How many of a store's own fields a card shows, unless the author chooses.
-const FIELDS_MAX: usize = 2;
+pub(crate) const FIELDS_MAX: usize = 2;
 
 /// The scales that a scene tries first. Its cards have fewer rows, which leaves room for larger type.
 const SCENE_SCALES: &[Scale] = &[

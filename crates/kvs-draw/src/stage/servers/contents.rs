@@ -122,6 +122,14 @@ impl<'a> Contents<'a> {
         }
     }
 
+    /// Like [`kind`](Self::kind), but only for a shard with a name of its own.
+    pub(super) fn kind_with_name(&self) -> Option<String> {
+        if self.view.config.shard_size() == Some(1) {
+            return None;
+        }
+        self.kind()
+    }
+
     /// Says that the latest key belongs to this server, if it does. A crashed server has no shard map, so this asks the
     /// first one that has.
     pub(super) fn ownership_words(&self) -> Vec<String> {

@@ -95,7 +95,7 @@ pub(super) fn draw(pen: &Pen<'_>, row: Area) -> Element {
 }
 
 /// Returns the indices to show. They are the same for all servers of a group, so that their logs can be compared.
-fn window(view: &ClusterView<'_>, server: NodeId, count: u64) -> RangeInclusive<u64> {
+pub(super) fn window(view: &ClusterView<'_>, server: NodeId, count: u64) -> RangeInclusive<u64> {
     let mut last = last_index_of_peers(view, server).unwrap_or(0);
     let mut first_doomed = u64::MAX;
 
@@ -122,7 +122,7 @@ fn window(view: &ClusterView<'_>, server: NodeId, count: u64) -> RangeInclusive<
     first..=first + count - 1
 }
 
-fn last_index_of_peers(view: &ClusterView<'_>, server: NodeId) -> Option<u64> {
+pub(super) fn last_index_of_peers(view: &ClusterView<'_>, server: NodeId) -> Option<u64> {
     let ends = view
         .log_ends()
         .iter()

@@ -13,6 +13,7 @@ mod moves;
 mod pen;
 mod rumor;
 mod standalone;
+mod summary;
 mod tally;
 mod values;
 
@@ -27,6 +28,7 @@ use self::contents::Contents;
 use self::description::QUEUE_LENGTH_MIN;
 use self::pen::Pen;
 pub(crate) use self::standalone::ServerCard;
+pub(super) use self::summary::{ServerSummary, summarize};
 use super::frame::Frame;
 use super::labels::{Labels, Reach};
 use super::layout::CardShape;

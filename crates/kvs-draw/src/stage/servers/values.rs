@@ -13,9 +13,12 @@ use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue_of_term};
 use crate::stage::layout::KEYS_MAX;
 use crate::stage::rumor::RumorState;
 use crate::stage::view::ClusterView;
+use crate::vocabulary::plain;
 
 /// Stands for the value of a field that has none.
 const UNSET: &str = "–";
+/// Stands before each value of a key but the first.
+const SIBLING_LABEL: &str = "and ";
 
 /// One line of a card, such as `cart = milk`.
 pub(super) struct Line {
@@ -41,6 +44,11 @@ impl Line {
             notes: Vec::new(),
             cell: Cell::Field(name.into()),
         }
+    }
+
+    /// Whether the line continues the key of the line before it.
+    pub(super) fn is_sibling(&self) -> bool {
+        self.label == SIBLING_LABEL
     }
 
     /// Whether the line has more than a name.
@@ -112,7 +120,7 @@ impl Values<'_> {
             lines.push(self.missing(key));
         }
         for line in &mut lines[1..] {
-            line.label = "and ".into();
+            line.label = SIBLING_LABEL.into();
         }
         if self.view.options.cards.has_field(CardChoices::CLOCK) {
             // The clock has a line of its own.
@@ -172,7 +180,7 @@ impl Values<'_> {
     fn set_line(&self, key: &Key, parts: &[ValuePart]) -> Line {
         let values = parts.iter().filter_map(|part| part.value.as_ref());
         let words: Vec<&str> = values.clone().map(Value::as_str).collect();
-        let colored = values.map(|value| (value.to_string(), self.view.hue_of_value(key, value)));
+        let colored = values.map(|value| (plain(value.as_str()), self.view.hue_of_value(key, value)));
         Line {
             elements: colored.collect(),
             ..self.labeled(key, format!("{{{}}}", words.join(", ")), Hue::None)
@@ -221,7 +229,7 @@ impl Values<'_> {
     }
 
     pub(super) fn line(&self, key: &Key, value: &Value) -> Line {
-        self.labeled(key, value.to_string(), self.view.hue_of_value(key, value))
+        self.labeled(key, plain(value.as_str()), self.view.hue_of_value(key, value))
     }
 
     fn missing(&self, key: &Key) -> Line {
@@ -237,12 +245,7 @@ impl Values<'_> {
 
     fn labeled(&self, key: &Key, value: String, hue: Hue) -> Line {
         Line {
-            // A state machine without keys lists its state under the empty key.
-            label: if key.as_str().is_empty() {
-                String::new()
-            } else {
-                format!("{key} = ")
-            },
+            label: label_of(key),
             value,
             hue,
             elements: Vec::new(),
@@ -430,6 +433,16 @@ impl Values<'_> {
             .log
             .and_then(|mut log| log.next_back());
         last.map_or(0, |entry| entry.index)
+    }
+}
+
+/// Returns the words before the value of a key.
+pub(super) fn label_of(key: &Key) -> String {
+    // A state machine without keys lists its state under the empty key.
+    if key.as_str().is_empty() {
+        String::new()
+    } else {
+        format!("{} = ", plain(key.as_str()))
     }
 }
 

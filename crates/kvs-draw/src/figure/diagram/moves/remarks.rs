@@ -11,7 +11,7 @@ use crate::figure::diagram::events::MarkEvent;
 use crate::figure::diagram::grid::Grid;
 use crate::figure::diagram::nearby::NearbyLabel;
 use crate::figure::diagram::requests::RequestBars;
-use crate::figure::look::{ASIDE, STRONG};
+use crate::figure::look::{ASIDE, Look, STRONG};
 use crate::figure::{OutcomeLabel, RunView, Tone};
 
 pub(super) struct Remarks<'a> {
@@ -50,7 +50,7 @@ impl Remarks<'_> {
                 format!("{name}: {outcome}")
             };
             let color = if tone == Tone::Normal {
-                self.run.hue_of(flight.to).look()
+                Look::from(self.run.hue_of(flight.to))
             } else {
                 tone.look()
             };

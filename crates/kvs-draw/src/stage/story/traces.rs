@@ -1,0 +1,281 @@
+//! Selects the messages of a moment: those on their way, and the *traces* of earlier ones.
+//!
+//! Each direction of a link shows one message, in this order of preference:
+//!
+//! 1. one that is on its way for a shown request,
+//! 2. one that such a request has lost to a fault that lasts,
+//! 3. one on the chain of causes from such a request to its reply,
+//! 4. the one that has first brought a server a value that it still has.
+
+use std::cmp::Reverse;
+use std::iter::successors;
+
+use kvs_explain::rounds::pill_of;
+use kvs_layout::cluster::MessageState;
+use kvs_process::message::{Pill, Tone};
+use kvs_process::model::{KVSOperation, Outcome, Write};
+use kvs_process::process::NodeId;
+use kvs_process::store::invariant::LossReason;
+use kvs_sim::Operation;
+use kvs_sim::check::AnomalyKind;
+
+use super::Story;
+use super::person::{anomaly_of, shown_request};
+use super::trips::{self, Trip, TripEnd};
+use crate::colors::{BAD_HUE, GOOD_HUE, Hue, MUTED_HUE};
+use crate::hidden::hides_message;
+use crate::stage::view::ClusterView;
+use crate::vocabulary::{plain, values_words};
+
+/// How many of the latest trace entries are searched.
+const ENTRIES_MAX: usize = 5_000;
+
+/// A message as the picture shows it.
+pub(super) struct Trace {
+    pub(super) from: NodeId,
+    pub(super) to: NodeId,
+    pub(super) label: String,
+    pub(super) hue: Hue,
+    pub(super) state: MessageState,
+}
+
+pub(super) fn select(view: &ClusterView<'_>, story: &Story) -> Vec<Trace> {
+    let shown = view
+        .people
+        .iter()
+        .filter_map(|person| shown_request(view, *person, story));
+    let mut requests: Vec<&(usize, Operation)> = shown.collect();
+    requests.sort_by_key(|(number, _)| Reverse(*number));
+    let trace = view.player.trace();
+    let selector = Selector {
+        view,
+        story,
+        requests,
+        trips: trips::read(&trace[trace.len().saturating_sub(ENTRIES_MAX)..]),
+    };
+
+    let changes = selector.changes();
+    let candidates = [
+        selector.on_their_way(),
+        selector.lost(),
+        selector.chains(),
+        changes.clone(),
+    ]
+    .concat();
+    let mut chosen: Vec<&Trip<'_>> = Vec::new();
+    for trip in candidates {
+        if selector.is_visible(trip) && !chosen.iter().any(|other| other.has_way_of(trip)) {
+            chosen.push(trip);
+        }
+    }
+    chosen
+        .into_iter()
+        .map(|trip| selector.trace_of(trip, &changes))
+        .collect()
+}
+
+struct Selector<'a> {
+    view: &'a ClusterView<'a>,
+    story: &'a Story,
+    /// The requests that the people's cards show, newest first, with their numbers in the history.
+    requests: Vec<&'a (usize, Operation)>,
+    trips: Vec<Trip<'a>>,
+}
+
+impl<'a> Selector<'a> {
+    /// Once a request has ended, only those of its messages matter that can still arrive.
+    fn on_their_way(&self) -> Vec<&Trip<'a>> {
+        let world = self.view.world;
+        let matters = |trip: &&Trip<'_>| {
+            let can_arrive = world.is_up(trip.to) && !world.is_cut(trip.from, trip.to);
+            self.request_of(trip)
+                .is_some_and(|(_, operation)| can_arrive || operation.ended.is_none())
+        };
+        let open = self.trips.iter().rev().filter(|trip| trip.end == TripEnd::Open);
+        open.filter(matters).collect()
+    }
+
+    fn lost(&self) -> Vec<&Trip<'a>> {
+        let world = self.view.world;
+        let matters = |trip: &&Trip<'_>| match trip.end {
+            TripEnd::Open | TripEnd::Arrived(_) => false,
+            TripEnd::Lost(_) if self.request_of(trip).is_none() || self.is_vain_retry(trip) => false,
+            TripEnd::Lost(LossReason::Cut) => world.is_cut(trip.from, trip.to),
+            TripEnd::Lost(LossReason::Down) => !world.is_up(trip.to),
+            TripEnd::Lost(_) => !self.has_arrived_anyway(trip),
+        };
+        self.trips.iter().rev().filter(matters).collect()
+    }
+
+    /// Whether a copy of a lost message has arrived over the same link.
+    fn has_arrived_anyway(&self, lost: &Trip<'a>) -> bool {
+        let mut arrived = self.trips.iter().filter(|trip| trip.has_arrived());
+        arrived.any(|trip| trip.has_way_of(lost) && trip.message == lost.message)
+    }
+
+    /// Whether a person has tried another server in vain, after her request had reached one.
+    fn is_vain_retry(&self, lost: &Trip<'_>) -> bool {
+        let mut earlier = self.trips.iter().take_while(|trip| trip.id != lost.id);
+        let is_same_request = |trip: &Trip<'_>| trip.from == lost.from && trip.request == lost.request;
+        !self.view.config.is_server(lost.from)
+            && earlier.any(|trip| is_same_request(trip) && trip.to != lost.to && trip.has_arrived())
+    }
+
+    /// Where two chains share a link, the older one keeps only its person's own messages.
+    fn chains(&self) -> Vec<&Trip<'a>> {
+        let mut chains: Vec<&Trip<'a>> = Vec::new();
+        for (_, operation) in &self.requests {
+            if operation.is_answered_by(self.story.start) {
+                continue;
+            }
+            let mut chain = self.chain_of(operation);
+            if chain
+                .iter()
+                .any(|trip| chains.iter().any(|other| other.has_way_of(trip)))
+            {
+                chain.retain(|trip| trip.joins(operation.client()));
+            }
+            chains.extend(chain);
+        }
+        chains
+    }
+
+    /// Returns the trips that have led to a request's reply, in their order, beginning with the request itself.
+    fn chain_of(&self, operation: &Operation) -> Vec<&Trip<'a>> {
+        let is_part = |trip: &&Trip<'_>| trip.request == Some(operation.id) && trip.has_arrived();
+        let parts = || self.trips.iter().filter(is_part);
+        let client = operation.client();
+        // A reply after the timeout is no reply for her.
+        let has_reply = matches!(&operation.ended, Some(ended) if matches!(ended.outcome, Outcome::Ok(_)));
+        let reply = parts().rfind(|trip| has_reply && trip.to == client);
+        let mut chain = Vec::new();
+        // Earlier attempts, which may have led to a redirect, aren't part of it.
+        for trip in successors(reply, |trip| self.trips.get(trip.cause?)).filter(is_part) {
+            chain.push(trip);
+            if trip.from == client {
+                break;
+            }
+        }
+        if chain.last().is_none_or(|first| first.from != client) {
+            chain.extend(parts().rfind(|trip| trip.from == client));
+        }
+        chain.reverse();
+        chain
+    }
+
+    fn changes(&self) -> Vec<&Trip<'a>> {
+        let running = self.view.servers.iter().filter(|id| self.view.world.is_up(**id));
+        running.filter_map(|id| self.last_change_of(*id)).collect()
+    }
+
+    /// Returns the latest trip from another server that has brought this one a new value, which it still has.
+    fn last_change_of(&self, id: NodeId) -> Option<&Trip<'a>> {
+        let server = self.view.world.node(id).as_server()?;
+        let mut seen: Vec<&Write> = Vec::new();
+        let mut change = None;
+        for trip in self.trips.iter().filter(|trip| trip.to == id) {
+            let (TripEnd::Arrived(at), Some(carried)) = (trip.end, self.carried_by(trip)) else {
+                continue;
+            };
+            if seen.contains(&carried) {
+                continue;
+            }
+            seen.push(carried);
+            let stored = server.read(&carried.key);
+            let is_kept = carried.is_reflected_in(stored.values().unwrap_or_default());
+            if is_kept && at > self.story.start && self.view.config.is_server(trip.from) {
+                change = Some(trip);
+            }
+        }
+        change
+    }
+
+    /// Returns the newest write that a trip carries.
+    fn carried_by(&self, trip: &Trip<'_>) -> Option<&Write> {
+        Some(&self.view.recent_writes.write_in(trip.message)?.write)
+    }
+
+    /// Returns the shown request that has caused a trip, or whose write it carries.
+    fn request_of(&self, trip: &Trip<'_>) -> Option<&(usize, Operation)> {
+        let carried = self.carried_by(trip);
+        self.requests.iter().copied().find(|(_, operation)| {
+            let is_reaction = trip.request == Some(operation.id) && !trip.message.is_periodic();
+            let is_own = |write: &Write| Write::from_op(operation.op(), &write.key).as_ref() == Some(write);
+            is_reaction || carried.is_some_and(is_own)
+        })
+    }
+
+    fn is_visible(&self, trip: &Trip<'_>) -> bool {
+        let is_shown = |node| self.view.servers.contains(node) || self.view.people.contains(node);
+        trip.from != trip.to
+            && is_shown(&trip.from)
+            && is_shown(&trip.to)
+            && trip.message.is_between_nodes()
+            && !hides_message(&self.view.options.hidden, trip.message)
+    }
+
+    /// `changes` are the trips that have given the cards their values.
+    fn trace_of(&self, trip: &Trip<'_>, changes: &[&Trip<'_>]) -> Trace {
+        let state = match trip.end {
+            TripEnd::Open => MessageState::Flying,
+            TripEnd::Lost(_) => MessageState::Lost,
+            TripEnd::Arrived(_) if self.precedes_change(trip, changes) => MessageState::Outdated,
+            TripEnd::Arrived(_) => MessageState::Arrived,
+        };
+        Trace {
+            from: trip.from,
+            to: trip.to,
+            label: self.label_of(trip),
+            hue: self.hue_of(trip),
+            state,
+        }
+    }
+
+    /// Whether a trip's request had ended before another write changed one of the cards that the trip joins.
+    fn precedes_change(&self, trip: &Trip<'_>, changes: &[&Trip<'_>]) -> bool {
+        let Some((number, operation)) = self.request_of(trip) else {
+            return false;
+        };
+        let outdates = |change: &&Trip<'_>| {
+            let is_later = matches!(change.end, TripEnd::Arrived(at) if operation.is_answered_by(at));
+            let is_own = self.request_of(change).is_some_and(|(other, _)| other == number);
+            is_later && !is_own && trip.joins(change.to)
+        };
+        changes.iter().all(|change| change.id != trip.id) && changes.iter().any(outdates)
+    }
+
+    /// A message that carries a value says only that value. A request keeps its label when it is forwarded.
+    fn label_of(&self, trip: &Trip<'_>) -> String {
+        let pill = pill_of(trip.message);
+        let served = self.request_of(trip).map(|(_, operation)| operation.op());
+        let request = match (trip.message.as_request(), served) {
+            (Some(request), _) => Some(&request.op),
+            (None, Some(op)) if Pill::of_request(op).text == pill.text => Some(op),
+            (None, _) => None,
+        };
+        let found = trip.message.as_response().and_then(|response| response.result.values());
+        let carried = self.carried_by(trip).and_then(|write| write.value.as_ref());
+        match (request, found, carried) {
+            (Some(KVSOperation::Put(_, value)), ..) => plain(value.as_str()),
+            (Some(KVSOperation::Get(key)), ..) => format!("{}?", plain(key.as_str())),
+            (None, Some(values), _) => values_words(values),
+            (None, None, Some(value)) if pill.tone == Tone::Neutral => plain(value.as_str()),
+            _ => plain(&self.view.player.names().replace_ids(&pill.text)),
+        }
+    }
+
+    fn hue_of(&self, trip: &Trip<'_>) -> Hue {
+        let view = self.view;
+        let found = trip.message.as_response().and_then(|response| response.result.values());
+        let anomaly = self.request_of(trip).and_then(|(number, _)| anomaly_of(view, *number));
+        let is_wrong = anomaly == Some(AnomalyKind::WrongAnswer) && found.is_some_and(|values| values.len() <= 1);
+        let writer = view.recent_writes.write_in(trip.message).map(|recent| recent.client);
+        let owner = writer.or(trip.request.map(|request| request.client.node));
+        match pill_of(trip.message).tone {
+            _ if is_wrong => BAD_HUE,
+            Tone::Yes => GOOD_HUE,
+            Tone::No => MUTED_HUE,
+            Tone::Neutral => owner.map_or(MUTED_HUE, |client| view.hue_of(client)),
+        }
+    }
+}
