@@ -9,7 +9,7 @@ use crate::{Hue, Icon, Item, Panel, PanelKind, Sign, longest};
 pub struct Block {
     /// The room that the items take.
     pub size: Size,
-    /// The least width at which the same content could be set without breaking a word.
+    /// The least width at which the same content could be set without breaking a word of a usual length.
     pub least_width: f64,
     pub(crate) items: Vec<Item>,
 }

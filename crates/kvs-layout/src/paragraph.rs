@@ -11,6 +11,8 @@ use crate::{Block, Item, Style, Text, TypeScale, font, longest};
 /// The height of a line above and below its baseline, in ems.
 const ASCENT_EMS: f64 = 0.98;
 const DESCENT_EMS: f64 = 0.3;
+/// A longer word, such as an ID, may break, so that it doesn't decide about a whole picture.
+const WORD_EMS_MAX: f64 = 8.0;
 /// The room between two parts of a paragraph.
 const GAP: f64 = 5.0;
 /// The room between two lines if one has a shape with an outline.
@@ -114,16 +116,22 @@ impl Paragraph {
     /// Sets the paragraph in lines of at most this width. Only a single letter or shape can be wider.
     pub fn wrap(&self, width: f64, align: Align) -> Block {
         let mut lines: Vec<SetLine> = Vec::new();
-        for atom in self.atoms.iter().flat_map(|atom| self.broken_to_fit(atom, width)) {
-            match lines.last_mut() {
-                Some(line) if line.has_room_for(&atom, width) => line.push(atom),
-                _ => lines.push(SetLine::new(atom)),
+        for atom in &self.atoms {
+            let parts = self.broken_to_fit(atom, width);
+            // A word that has to break gets a whole line first.
+            let mut needs_line = parts.len() > 1;
+            for part in parts {
+                match lines.last_mut() {
+                    Some(line) if !needs_line && line.has_room_for(&part, width) => line.push(part),
+                    _ => lines.push(SetLine::new(part)),
+                }
+                needs_line = false;
             }
         }
 
         let mut block = Block {
             size: Size::new(longest(lines.iter().map(SetLine::width)), 0.0),
-            least_width: longest(self.atoms.iter().map(Atom::least_width)),
+            least_width: longest(self.atoms.iter().map(|atom| self.least_width_of(atom))),
             items: Vec::new(),
         };
         for line in lines {
@@ -159,13 +167,25 @@ impl Paragraph {
         }
     }
 
-    /// Returns the atom itself, or the letters of a word that is wider than a line.
+    /// Returns the atom itself, or else its words or letters, if it is wider than a line.
     fn broken_to_fit(&self, atom: &Atom, width: f64) -> Vec<Atom> {
         let Content::Word(word, style) = &atom.content else {
             return vec![atom.clone()];
         };
         if atom.width <= width + TOLERANCE {
             return vec![atom.clone()];
+        }
+
+        if let Some((head, stub)) = word.rsplit_once(' ') {
+            let head = Atom {
+                after: After::Space(self.word(" ", *style).width),
+                ..self.word(head, *style)
+            };
+            let stub = Atom {
+                after: atom.after,
+                ..self.word(stub, *style)
+            };
+            return [self.broken_to_fit(&head, width), self.broken_to_fit(&stub, width)].concat();
         }
 
         let mut letters: Vec<String> = Vec::new();
@@ -182,6 +202,16 @@ impl Paragraph {
         atoms
     }
 
+    fn least_width_of(&self, atom: &Atom) -> f64 {
+        match &atom.content {
+            Content::Word(words, style) => {
+                let ems = longest(words.split(' ').map(|word| font::ems(word, style.is_bold)));
+                ems.min(WORD_EMS_MAX) * self.scale.font_size(style.emphasis)
+            }
+            Content::Shape(block) => block.least_width,
+        }
+    }
+
     fn place(&self, atom: Atom, start: Point, align: Align) -> Vec<Item> {
         let corner = Point::new(start.x, start.y - atom.ascent);
         match atom.content {
@@ -195,15 +225,6 @@ impl Paragraph {
                 hue: style.hue,
                 is_centered: align == Align::Center,
             })],
-        }
-    }
-}
-
-impl Atom {
-    fn least_width(&self) -> f64 {
-        match &self.content {
-            Content::Word(..) => self.width,
-            Content::Shape(block) => block.least_width,
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Generated clusters have no flaw, and nothing in them moves.
 
-use kvs_layout::cluster::{Cluster, ClusterLayout, Moment};
-use kvs_layout::{Icon, Item, Line, LineKind, PanelKind, Rect, Sheet};
+use kvs_layout::cluster::{Cluster, ClusterLayout, Moment, NodeKind};
+use kvs_layout::{Icon, Item, Line, LineKind, PanelKind, Point, Rect, Sheet};
 
 use crate::samples::Sampler;
 
@@ -11,14 +11,19 @@ const CLUSTERS: u64 = 400;
 /// Lays out each generated cluster at one of the widths, and collects the complaints about its sheets.
 fn assert_no_complaints(complaints_about: impl Fn(&Cluster, &[Sheet]) -> Vec<String>) {
     let mut complaints = Vec::new();
+    let mut laid_out = 0;
     for (seed, width) in (0..CLUSTERS).zip(WIDTHS.into_iter().cycle()) {
         let cluster = Sampler::new(seed).cluster();
         let font_size = if seed % 7 == 0 { 16.0 } else { 13.0 };
-        let layout = ClusterLayout::new(&cluster, width, font_size);
+        let Some(layout) = ClusterLayout::new(&cluster, width, font_size) else {
+            continue;
+        };
+        laid_out += 1;
         let sheets: Vec<Sheet> = cluster.moments.iter().map(|moment| layout.draw(moment)).collect();
         let first = complaints_about(&cluster, &sheets).into_iter().next();
         complaints.extend(first.map(|complaint| format!("seed {seed} at {width} px: {complaint}")));
     }
+    assert!(laid_out > CLUSTERS / 2, "only {laid_out} clusters have a layout");
     assert!(
         complaints.is_empty(),
         "{} clusters:\n{}",
@@ -75,7 +80,7 @@ fn all_lines_are_level_or_upright() {
     });
 }
 
-/// A cut has a wall across its wire, a cross or a button on it, or is listed below the picture.
+/// A cut has a wall across its wire, or a cross on it. One of a single direction is listed below the picture.
 #[test]
 fn each_cut_is_marked() {
     assert_no_complaints(|cluster, sheets| {
@@ -113,6 +118,32 @@ fn is_marked([from, to]: [usize; 2], cluster: &Cluster, sheet: &Sheet) -> bool {
         let name = cluster.nodes[node].name.replace('\u{1}', r"\u{1}");
         name.split_whitespace().collect::<String>()
     });
-    let listings = [format!("{from}–{to}"), format!("{to}–{from}"), format!("{from}→{to}")];
-    wire.any(|part| marks.iter().any(|mark| mark.overlaps(part))) || listings.iter().any(|cut| listed.contains(cut))
+    wire.any(|part| marks.iter().any(|mark| mark.overlaps(part))) || listed.contains(&format!("{from}→{to}"))
+}
+
+/// Otherwise, the cross of one person's lost request would seem to end another's, which has arrived.
+#[test]
+fn the_requests_of_two_people_never_end_in_the_same_place() {
+    assert_no_complaints(|cluster, sheets| {
+        let is_request = |line: &&Line| {
+            let is_arrow = matches!(line.kind, LineKind::Arrow | LineKind::FadedArrow);
+            is_arrow && cluster.nodes[line.nodes[0]].kind == NodeKind::Person
+        };
+        let mut complaints = Vec::new();
+        for sheet in sheets {
+            let requests = lines_of(sheet).filter(is_request);
+            let tips: Vec<(usize, Point)> = requests
+                .map(|line| (line.nodes[0], *line.points.last().unwrap()))
+                .collect();
+            for (person, tip) in &tips {
+                if tips
+                    .iter()
+                    .any(|(other, at)| other != person && at.distance(*tip) < 8.0)
+                {
+                    complaints.push(format!("two requests end at {tip:?}"));
+                }
+            }
+        }
+        complaints
+    });
 }

@@ -1,6 +1,6 @@
 //! Tests of the layout, mostly on generated input.
 
-#![allow(clippy::panic, reason = "tests may panic")]
+#![allow(clippy::panic, clippy::unwrap_used, reason = "tests may panic")]
 
 mod clusters;
 mod flaws;

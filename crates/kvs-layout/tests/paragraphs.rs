@@ -25,6 +25,7 @@ fn lines_break_between_words() {
 #[test]
 fn a_unit_stays_with_its_number() {
     assert_eq!(lines("written at 0.279 s", 95.0), ["written at", "0.279 s"]);
+    assert_eq!(lines("ballot 1.1?", 50.0), ["ballot", "1.1?"]);
 }
 
 #[test]

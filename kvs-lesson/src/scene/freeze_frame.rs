@@ -70,35 +70,46 @@ impl<'a> FreezeFrame<'a> {
         width: f64,
         height_of: &dyn Fn(StillKind) -> f64,
     ) -> Vec<Vec<Drawing>> {
-        let story = story_of(part);
-        let mut snapshots = Vec::new();
-        // A stage that waits for the other snapshots is `None`.
-        let mut panels: Vec<Vec<Option<Drawing>>> = Vec::new();
-        let mut last_player = None;
-        for &passage in passages {
-            let mut frame =
-                Self::at_end_of(passage, last_player).in_scene(scene, slice::from_ref(passage), passage.to, pictures);
-            frame.story = story.clone();
-            let mut draw = |picture: &StillKind| match frame.snapshot_for(*picture) {
-                Some(snapshot) => {
-                    snapshots.push(snapshot);
-                    None
-                }
-                None => Some(frame.draw(*picture, width, height_of(*picture))),
-            };
-            panels.push(pictures.iter().map(&mut draw).collect());
-            last_player = Some(frame.player);
+        let mut sheets = None;
+        if pictures.contains(&StillKind::Stage) {
+            let snapshots = Self::map_passages(scene, part, passages, pictures, Self::snapshot);
+            let snapshots: Option<Vec<Snapshot>> = snapshots.into_iter().collect();
+            sheets = snapshots.and_then(|snapshots| story::lay_out(&snapshots, width));
+        }
+        if let (Some(sheets), [StillKind::Stage]) = (&sheets, pictures) {
+            return sheets.iter().map(|stage| vec![sheet::draw(stage)]).collect();
         }
 
-        let sheets = story::lay_out(&snapshots, width);
-        let mut stages = sheets.iter().map(sheet::draw);
-        let mut complete = |panel: Vec<Option<Drawing>>| -> Vec<Drawing> {
-            let drawings = panel.into_iter();
-            drawings
-                .filter_map(|drawing| drawing.or_else(|| stages.next()))
-                .collect()
-        };
-        panels.into_iter().map(&mut complete).collect()
+        let mut sheets = sheets.into_iter().flatten();
+        Self::map_passages(scene, part, passages, pictures, |frame| {
+            let stage = sheets.next();
+            let draw = |picture: &StillKind| match (picture, &stage) {
+                (StillKind::Stage, Some(stage)) => sheet::draw(stage),
+                _ => frame.draw_in_box(*picture, width, height_of(*picture)),
+            };
+            pictures.iter().map(draw).collect()
+        })
+    }
+
+    /// Stops the author's run at the end of each of `passages`, and gives each of these frames to `look_at`.
+    fn map_passages<T>(
+        scene: &Scene,
+        part: &ScenePart,
+        passages: &[&'a Passage],
+        pictures: &[StillKind],
+        mut look_at: impl FnMut(&Self) -> T,
+    ) -> Vec<T> {
+        let story = story_of(part);
+        let mut results = Vec::new();
+        let mut last_player = None;
+        for &passage in passages {
+            let mut stopped = Self::at_end_of(passage, last_player);
+            stopped.story = story.clone();
+            let frame = stopped.in_scene(scene, slice::from_ref(passage), passage.to, pictures);
+            results.push(look_at(&frame));
+            last_player = Some(frame.player);
+        }
+        results
     }
 
     /// A passage that continues the run of `last_player` isn't played from the start again.
@@ -135,22 +146,25 @@ impl<'a> FreezeFrame<'a> {
     /// Draws a picture of this size in pixels. A figure with many rows, or a stage with many servers, is taller. The
     /// stage of a small cluster is as high as its content.
     pub(crate) fn draw(&self, picture: StillKind, width: f64, height: f64) -> Drawing {
-        if let Some(stage) = story::lay_out(self.snapshot_for(picture).as_slice(), width).first() {
-            return sheet::draw(stage);
+        if picture == StillKind::Stage
+            && let Some(sheets) = story::lay_out(self.snapshot().as_slice(), width)
+        {
+            return sheet::draw(&sheets[0]);
         }
+        self.draw_in_box(picture, width, height)
+    }
+
+    fn snapshot(&self) -> Option<Snapshot> {
+        Snapshot::take(&self.player, &self.options, &self.story)
+    }
+
+    fn draw_in_box(&self, picture: StillKind, width: f64, height: f64) -> Drawing {
         match picture {
             StillKind::Stage if stage::is_crowded(self.player.config()) => {
                 self.draw_stage(width, height.max(CROWDED_HEIGHT_MIN))
             }
             StillKind::Stage => self.draw_stage(width, height),
             StillKind::Figure(figure) => self.draw_figure(figure, width, height),
-        }
-    }
-
-    fn snapshot_for(&self, picture: StillKind) -> Option<Snapshot> {
-        match picture {
-            StillKind::Stage => Snapshot::take(&self.player, &self.options, &self.story),
-            StillKind::Figure(_) => None,
         }
     }
 

@@ -36,16 +36,17 @@ fn no_stop_of_a_scene_has_a_flaw_at_any_width() {
             return;
         }
         for snapshots in scene.parts.iter().filter_map(|part| snapshots_of(&scene, part)) {
-            covered += 1;
             for width in WIDTHS {
-                for (stop, sheet) in lay_out(&snapshots, width).iter().enumerate() {
+                let Some(sheets) = lay_out(&snapshots, width) else { continue };
+                covered += 1;
+                for (stop, sheet) in sheets.iter().enumerate() {
                     assert_eq!(sheet.flaws(), [], "stop {stop} at {width} px");
                 }
             }
         }
     });
 
-    assert!(!is_whole_book() || covered > 100, "only {covered} runs are laid out as sheets");
+    assert!(!is_whole_book() || covered > 400, "only {covered} strips are laid out as sheets");
 }
 
 #[test]

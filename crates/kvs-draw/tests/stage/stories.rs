@@ -12,7 +12,7 @@ use kvs_sim::{Input, Links, TraceEvent};
 
 use crate::runs::run_on_page;
 
-const STORES: [&str; 10] = [
+const STORES: [&str; 9] = [
     "local",
     "replicated",
     "replicated replicas=2 values=lww",
@@ -22,7 +22,6 @@ const STORES: [&str; 10] = [
     "abd",
     "smr",
     "primary-backup replicas=2",
-    "transactions shards=2 spares=0",
 ];
 const WIDTHS: [f64; 5] = [320.0, 360.0, 480.0, 720.0, 1_000.0];
 const KEYS: [&str; 2] = ["cart", "savings-4711"];
@@ -79,12 +78,17 @@ fn play_all_stores(mut check: impl FnMut(&str, &Player, Snapshot, bool)) {
 fn no_picture_of_random_play_has_a_flaw() {
     let mut snapshots = Vec::new();
     let mut flaws = Vec::new();
+    let mut strips = 0;
 
     play_all_stores(|case, _, snapshot, is_last| {
         snapshots.push(snapshot);
         if is_last {
-            for width in WIDTHS {
-                let found = lay_out(&snapshots, width).iter().flat_map(Sheet::flaws).next();
+            for (width, sheets) in WIDTHS
+                .into_iter()
+                .filter_map(|width| Some((width, lay_out(&snapshots, width)?)))
+            {
+                strips += 1;
+                let found = sheets.iter().flat_map(Sheet::flaws).next();
                 flaws.extend(found.map(|flaw| format!("{case}, at {width} px: {flaw}")));
             }
             snapshots.clear();
@@ -92,6 +96,7 @@ fn no_picture_of_random_play_has_a_flaw() {
     });
 
     assert!(flaws.is_empty(), "{flaws:#?}");
+    assert!(strips > 70, "only {strips} strips have a layout");
 }
 
 fn cards_of(sheet: &Sheet) -> Vec<&Panel> {
@@ -134,7 +139,10 @@ fn each_wire_arrow_crash_and_value_is_true_of_the_run() {
     let mut arrows = 0;
 
     play_all_stores(|case, player, snapshot, _| {
-        let sheet = &lay_out(&[snapshot], 1_000.0)[0];
+        let Some(sheets) = lay_out(&[snapshot], 1_000.0) else {
+            return;
+        };
+        let sheet = &sheets[0];
         let cards = cards_of(sheet);
         let node_of = |card: &Panel| player.names().node(words_on(card)[0]).unwrap();
 
@@ -167,4 +175,27 @@ fn each_wire_arrow_crash_and_value_is_true_of_the_run() {
     });
 
     assert!(arrows > 200, "only {arrows} arrows");
+}
+
+#[test]
+fn a_lost_write_stays_lost_after_the_read_that_misses_it() {
+    let player = run_on_page(
+        "zoo local clients=2
+         Alice: put x=1  expect ok
+         crash Berlin
+         restart Berlin
+         Bob: get x  expect none",
+    );
+    let snapshot = Snapshot::take(
+        &player,
+        &StageOptions::default(),
+        &Story::new(player.recording(), Time::ZERO),
+    );
+
+    let sheets = lay_out(snapshot.as_slice(), 720.0).unwrap();
+
+    assert_eq!(
+        words_on(cards_of(&sheets[0])[0]),
+        ["Alice", "set x to 1", "lost", "although confirmed"]
+    );
 }

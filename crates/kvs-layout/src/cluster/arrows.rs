@@ -11,6 +11,8 @@ const LANE: f64 = 4.0;
 /// The distances at which an arrow stops in front of a card, and at which a lost one has its cross.
 const HEAD_DISTANCE: f64 = 2.0;
 const CROSS_DISTANCE: f64 = 9.0;
+/// The same for a message that hasn't arrived yet.
+const FLYING_DISTANCE: f64 = 8.0;
 
 /// The way of a message along its wire.
 pub(super) struct Way {
@@ -66,6 +68,7 @@ impl Way {
         if let [.., before, tip] = &mut self.points[..] {
             let distance = match self.stop {
                 Some(Crossing { has_wall: false, .. }) => 0.0,
+                None if message.state == MessageState::Flying => FLYING_DISTANCE,
                 None if !is_lost => HEAD_DISTANCE,
                 _ => CROSS_DISTANCE,
             };

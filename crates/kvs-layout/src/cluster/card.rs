@@ -27,7 +27,7 @@ pub(super) struct CardShape {
     heights: Vec<f64>,
     /// The room that the card needs, without its note.
     pub(super) size: Size,
-    /// The least width at which no word breaks.
+    /// The least width at which no word of a usual length breaks.
     pub(super) least_width: f64,
     /// The width that the content would fill without wrapping, if that is less than the card's.
     pub(super) natural_width: f64,

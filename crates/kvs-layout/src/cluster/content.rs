@@ -16,7 +16,7 @@ pub struct Cluster {
 /// A person or a server.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Node {
-    /// The name with which a cut is listed if no wall can show it.
+    /// The name with which a cut of one direction is listed.
     pub name: String,
     /// Decides about the node's row.
     pub kind: NodeKind,

@@ -2,11 +2,11 @@
 
 use kurbo::Size;
 
-use super::card::{ROOMY_TYPE_WIDTH_MIN, padding_for};
+use super::card::padding_for;
 use super::content::{Cluster, Moment, Piece};
 use super::pieces::Typesetter;
-use super::plans::{Planner, Seat};
-use super::seating::{Seating, Typesetters};
+use super::plans::Planner;
+use super::seating::{Fit, Seating, Typesetters};
 use super::walls::Walls;
 use super::wiring::Wiring;
 use super::{rests, rows};
@@ -14,6 +14,8 @@ use crate::{Block, Hue, Icon, Style, TypeScale, longest};
 
 /// A picture of at least this width has the roomy type scale.
 const ROOMY_WIDTH_MIN: f64 = 600.0;
+/// No card is narrower than this.
+const CARD_WIDTH_MIN: f64 = 88.0;
 /// A narrower picture is laid out at this width.
 const WIDTH_MIN: f64 = 240.0;
 
@@ -38,14 +40,16 @@ pub struct ClusterLayout {
 
 impl ClusterLayout {
     /// Lays out a cluster that has at least one server. `font_size` is that of the smallest type.
-    pub fn new(cluster: &Cluster, width: f64, font_size: f64) -> Self {
+    ///
+    /// Returns `None` if the links can't be told apart at this width, because they would have to share their wires.
+    pub fn new(cluster: &Cluster, width: f64, font_size: f64) -> Option<Self> {
         let width = width.max(WIDTH_MIN);
         let scale = TypeScale::new(font_size, width >= ROOMY_WIDTH_MIN);
         let typesetters = Typesetters {
             usual: Typesetter::new(cluster, scale),
             compact: Typesetter::new(cluster, scale.compact()),
         };
-        let (mut seating, mut wiring) = choose_plan(cluster, &typesetters, width);
+        let (mut seating, mut wiring) = choose_plan(cluster, &typesetters, width)?;
 
         let buttons = cluster.moments.iter().flat_map(|moment| &moment.link_buttons);
         let sizes = buttons.map(|on_link| typesetters.usual.handle(&on_link.button, &on_link.link).size);
@@ -65,13 +69,10 @@ impl ClusterLayout {
             stage_height: (heights.bottom + margin).ceil(),
             footer_height: 0.0,
         };
-        let footers = cluster
-            .moments
-            .iter()
-            .map(|moment| layout.footer(moment, &layout.walls(moment)));
+        let footers = cluster.moments.iter().map(|moment| layout.footer(moment));
         let footer = longest(footers.map(|footer| footer.size.height));
         layout.footer_height = if footer > 0.0 { footer + margin / 2.0 } else { 0.0 };
-        layout
+        Some(layout)
     }
 
     /// Returns the size of the picture, which is the same at all moments.
@@ -84,21 +85,11 @@ impl ClusterLayout {
         Walls::new(moment, &self.seating, &self.wiring, &self.levels, self.gate, size)
     }
 
-    /// Lists the cuts that no wall and no cross can show: those of one direction, and those on a shared rail.
-    pub(super) fn footer(&self, moment: &Moment, walls: &Walls) -> Block {
-        let name = |node: usize| &self.names[node];
-        let mut cuts = Vec::new();
-        for wire in &self.wiring.wires {
-            let [one, other] = wire.nodes;
-            if walls.unmarked.contains(&wire.nodes) {
-                cuts.push(format!("{} – {}", name(one), name(other)));
-            } else if !moment.is_cut(wire.nodes) {
-                let one_way = [[one, other], [other, one]]
-                    .into_iter()
-                    .find(|way| moment.cuts.contains(way));
-                cuts.extend(one_way.map(|[from, to]| format!("{} → {}", name(from), name(to))));
-            }
-        }
+    /// Lists the links that are cut in only one direction, which a wall can't show.
+    pub(super) fn footer(&self, moment: &Moment) -> Block {
+        let is_one_way = |cut: &&[usize; 2]| self.wiring.between(**cut).is_some() && !moment.is_cut(**cut);
+        let describe = |[from, to]: &[usize; 2]| format!("{} → {}", self.names[*from], self.names[*to]);
+        let cuts: Vec<String> = moment.cuts.iter().filter(is_one_way).map(describe).collect();
         if cuts.is_empty() {
             return Block::default();
         }
@@ -110,36 +101,28 @@ impl ClusterLayout {
     }
 }
 
-/// Returns the first plan in which no word breaks, or else the narrowest.
-fn choose_plan(cluster: &Cluster, typesetters: &Typesetters, width: f64) -> (Seating, Wiring) {
-    let measure_all = |width: f64| -> Vec<_> {
-        let nodes = 0..cluster.nodes.len();
-        nodes.map(|node| typesetters.measure(cluster, node, width)).collect()
-    };
-    let unwrapped = measure_all(f64::INFINITY);
-    let compact = measure_all(ROOMY_TYPE_WIDTH_MIN - 1.0);
-    let least_width = |seat: Seat| {
-        let shapes = if seat.width < ROOMY_TYPE_WIDTH_MIN {
-            &compact
-        } else {
-            &unwrapped
-        };
-        shapes[seat.node].least_width
-    };
-    let wire = |plan| {
+/// Returns the first clear plan in which no word breaks, or else the last one in which only long words do.
+fn choose_plan(cluster: &Cluster, typesetters: &Typesetters, width: f64) -> Option<(Seating, Wiring)> {
+    let nodes = 0..cluster.nodes.len();
+    let unwrapped: Vec<_> = nodes
+        .map(|node| typesetters.measure(cluster, node, f64::INFINITY))
+        .collect();
+    let mut last_clear = None;
+    for plan in Planner::new(cluster, &typesetters.usual, &unwrapped, width).plans() {
+        if plan.rows.iter().flatten().any(|seat| seat.width < CARD_WIDTH_MIN) {
+            continue;
+        }
         let seating = Seating::new(cluster, plan, typesetters, width);
         let mut wiring = Wiring::new(cluster, &seating);
-        let has_whole_words = rests::measure(cluster, &seating, &mut wiring, &typesetters.usual);
-        (seating, wiring, has_whole_words)
-    };
-
-    let mut plans = Planner::new(cluster, &typesetters.usual, &unwrapped, width).plans();
-    let narrowest = plans.pop().unwrap_or_default();
-    plans.retain(|plan| Seating::has_whole_words(plan, least_width));
-    let fitting = plans
-        .into_iter()
-        .map(wire)
-        .find(|(.., has_whole_words)| *has_whole_words);
-    let (seating, wiring, _) = fitting.unwrap_or_else(|| wire(narrowest));
-    (seating, wiring)
+        if !wiring.is_clear(&seating) {
+            continue;
+        }
+        let pills = rests::measure(cluster, &seating, &mut wiring, &typesetters.usual);
+        match pills.min(seating.fit()) {
+            Fit::Whole => return Some((seating, wiring)),
+            Fit::BreaksLongWords => last_clear = Some((seating, wiring)),
+            Fit::Cramped => {}
+        }
+    }
+    last_clear
 }

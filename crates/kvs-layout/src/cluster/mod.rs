@@ -3,8 +3,8 @@
 //! A [`Cluster`] says what to show at each of its moments. A [`ClusterLayout`] gives each thing a place that is large
 //! enough for all of them, so nothing moves from one moment to the next. It takes these steps:
 //!
-//! 1. `plans` lists the arrangements that suit the cluster's shape, from wide to narrow. The first in which no word
-//!    breaks wins.
+//! 1. `plans` lists the arrangements that suit the cluster's shape, from wide to narrow. The first wins in which each
+//!    link has a wire of its own, and no word breaks.
 //! 2. `card` finds how high each slot of a card has to be at the plan's width.
 //! 3. `wiring` gives each link two *ports*, and `rests` gives each port a *rest*: the room in which its messages lie.
 //! 4. `rows` goes down the rows of cards and the channels between them, and gives everything its height.

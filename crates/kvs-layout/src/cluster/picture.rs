@@ -39,7 +39,7 @@ pub(super) fn draw(layout: &ClusterLayout, moment: &Moment) -> Sheet {
     items.extend(crosses);
     items.extend(picture.pills());
     items.extend(buttons.into_iter().flat_map(|(button, middle)| button.around(middle)));
-    let footer = layout.footer(moment, &picture.walls);
+    let footer = layout.footer(moment);
     items.extend(footer.at(Point::new(layout.margin, layout.stage_height)));
     Sheet {
         size: layout.size(),

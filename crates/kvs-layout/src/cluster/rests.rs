@@ -7,17 +7,19 @@ use kurbo::{Point, Rect, Size};
 
 use super::content::{Cluster, Message, Moment};
 use super::pieces::Typesetter;
-use super::seating::Seating;
+use super::seating::{Fit, Seating};
 use super::wiring::{Side, Wire, Wiring};
 use crate::{Block, longest};
 
 /// The distance between a wire and the pills on both sides of it.
 const ASIDE: f64 = 8.0;
+/// A word may only break in a pill that has at least this much room.
+const BREAKING_ROOM_MIN: f64 = 66.0;
 /// The room between pills that lie on top of each other.
 const GAP: f64 = 3.0;
 
-/// Makes each rest as large as the most that it holds at any moment. Returns whether no word has to break there.
-pub(super) fn measure(cluster: &Cluster, seating: &Seating, wiring: &mut Wiring, typesetter: &Typesetter) -> bool {
+/// Makes each rest as large as the most that it holds at any moment. Returns how well the pills fit.
+pub(super) fn measure(cluster: &Cluster, seating: &Seating, wiring: &mut Wiring, typesetter: &Typesetter) -> Fit {
     let mut sizes = vec![Size::ZERO; wiring.ports.len()];
     // Each direction has room for a short message, so that a wire is never too short to be seen.
     for wire in &wiring.wires {
@@ -26,20 +28,23 @@ pub(super) fn measure(cluster: &Cluster, seating: &Seating, wiring: &mut Wiring,
         }
     }
 
-    let mut has_whole_words = true;
+    let mut fit = Fit::Whole;
     for moment in &cluster.moments {
         for (index, (port, size)) in wiring.ports.iter().zip(&mut sizes).enumerate() {
             for (pill, middle) in pills_at(index, moment, seating, wiring, typesetter) {
                 let reach = Size::new(middle.x.abs(), middle.y.abs());
                 *size = size.max(2.0 * reach + pill.size);
-                has_whole_words &= pill.least_width <= port.room;
+                if pill.least_width > port.room {
+                    let is_cramped = port.room < BREAKING_ROOM_MIN || pill.size.width > port.room;
+                    fit = fit.min(if is_cramped { Fit::Cramped } else { Fit::BreaksLongWords });
+                }
             }
         }
     }
     for (port, size) in wiring.ports.iter_mut().zip(sizes) {
         port.rest = size.to_rect();
     }
-    has_whole_words
+    fit
 }
 
 /// Returns the pills at a port, each with its middle as seen from the middle of the rest.

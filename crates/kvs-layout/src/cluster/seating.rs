@@ -7,9 +7,6 @@ use super::content::{Cluster, NodeKind};
 use super::pieces::Typesetter;
 use super::plans::{Plan, Seat};
 
-/// Cards that share a row are never narrower than this.
-const CARD_WIDTH_MIN: f64 = 88.0;
-
 /// The typesetter of a picture, and the one for its narrow cards.
 #[derive(Clone, Debug)]
 pub(super) struct Typesetters {
@@ -30,6 +27,15 @@ impl Typesetters {
         let top = padding_for(self.usual.scale).y;
         CardShape::new(node, &cluster.cards_of(node), width, top, self.for_card(width))
     }
+}
+
+/// How well texts fit their places, from the worst to the best.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Fit {
+    /// Even short words would break.
+    Cramped,
+    BreaksLongWords,
+    Whole,
 }
 
 /// A card in its seat.
@@ -65,13 +71,6 @@ pub(super) struct Seating {
 }
 
 impl Seating {
-    /// Whether no word breaks on a card that could have more room in another plan.
-    pub(super) fn has_whole_words(plan: &Plan, least_width: impl Fn(Seat) -> f64) -> bool {
-        let mut shared_rows = plan.rows.iter().filter(|row| row.len() > 1);
-        let is_too_narrow = |seat: &Seat| seat.width < least_width(*seat).max(CARD_WIDTH_MIN);
-        !shared_rows.any(|row| row.iter().any(is_too_narrow))
-    }
-
     pub(super) fn new(cluster: &Cluster, plan: Plan, typesetters: &Typesetters, width: f64) -> Self {
         let mut cards = Vec::new();
         for (row, seats) in plan.rows.iter().enumerate() {
@@ -85,6 +84,16 @@ impl Seating {
         }
         cards.sort_by_key(|card| card.seat.node);
         Self { plan, cards, width }
+    }
+
+    /// Returns how well the texts fit the cards. On a narrow card, any word that breaks is a short one.
+    pub(super) fn fit(&self) -> Fit {
+        let fit_of = |card: &SeatedCard| match card.seat.width {
+            width if width >= card.shape.least_width => Fit::Whole,
+            width if width >= ROOMY_TYPE_WIDTH_MIN => Fit::BreaksLongWords,
+            _ => Fit::Cramped,
+        };
+        self.cards.iter().map(fit_of).min().unwrap_or(Fit::Whole)
     }
 
     /// Iterates over the cards of a row, from left to right. A row that doesn't exist has none.

@@ -30,8 +30,6 @@ pub(super) struct Walls {
     pub(super) lines: Vec<Line>,
     /// The places at which cut wires end.
     pub(super) crossings: Vec<Crossing>,
-    /// The cut links that share their whole way with working ones, so that nothing on it can mark them.
-    pub(super) unmarked: Vec<[usize; 2]>,
 }
 
 /// A place at which a cut wire ends.
@@ -98,18 +96,12 @@ impl Walls {
         let mut walls = Self {
             lines: chosen.iter().map(|wall| wall.line(&chosen, moment, wiring)).collect(),
             crossings: chosen.iter().flat_map(|wall| wall.crossings.clone()).collect(),
-            unmarked: Vec::new(),
         };
-        for wire in open {
-            match cross_at_door(wire, moment, seating, wiring) {
-                Some(at) => walls.crossings.push(Crossing {
-                    link: wire.nodes,
-                    at,
-                    has_wall: false,
-                }),
-                None => walls.unmarked.push(wire.nodes),
-            }
-        }
+        walls.crossings.extend(open.into_iter().map(|wire| Crossing {
+            link: wire.nodes,
+            at: cross_at_door(wire, seating, wiring),
+            has_wall: false,
+        }));
         walls
     }
 }
@@ -273,19 +265,15 @@ fn obstacles(moment: &Moment, seating: &Seating, wiring: &Wiring, gate: Size) ->
     obstacles
 }
 
-/// Returns the place for a cross at a door of a cut wire, if there is one through which no working wire goes.
-fn cross_at_door(wire: &Wire, moment: &Moment, seating: &Seating, wiring: &Wiring) -> Option<Point> {
-    let is_dead = |port: &usize| {
-        let mut wires = wiring.wires.iter().filter(|other| other.ports.contains(port));
-        wires.all(|other| moment.is_cut(other.nodes))
-    };
-    let port = &wiring.ports[wire.ports.into_iter().rfind(is_dead)?];
+/// Returns the place for a cross at the lower door of a wire, which it shares with no other.
+fn cross_at_door(wire: &Wire, seating: &Seating, wiring: &Wiring) -> Point {
+    let port = &wiring.ports[wire.ports[1]];
     let outward = match port.side {
         Side::Top => (0.0, -DOOR_CROSS_DISTANCE),
         Side::Bottom => (0.0, DOOR_CROSS_DISTANCE + seating.cards[port.node].shape.below),
         Side::Flank { outward, .. } => (outward * DOOR_CROSS_DISTANCE, 0.0),
     };
-    Some(port.at + outward)
+    port.at + outward
 }
 
 /// Whether some chain of working wires joins two nodes.

@@ -13,6 +13,8 @@ pub(super) const LOWER_LEVEL: f64 = 0.74;
 const TIP_LEVEL: f64 = 0.6;
 /// The share of a card's width by which each of two doors lies off its middle.
 const DOOR_OFFSET: f64 = 0.26;
+/// The least distance of a person's door from the corner of her card.
+const CORNER_ROOM: f64 = 40.0;
 /// The room that a rest beside a card leaves for a wall and its crosses.
 const WALL_ROOM: f64 = 38.0;
 /// The same for half of a link's button.
@@ -131,6 +133,18 @@ impl Wiring {
     /// Whether a wire shares neither of its ports.
     pub(super) fn is_own(&self, wire: &Wire) -> bool {
         wire.ports.iter().all(|port| self.ports[*port].wire_count == 1)
+    }
+
+    /// Whether a reader can follow each wire. Wires may only share the door from which they fan out to another tier.
+    pub(super) fn is_clear(&self, seating: &Seating) -> bool {
+        let is_clear = |wire: &Wire| {
+            let [upper, lower] = wire.nodes.map(|node| &seating.cards[node]);
+            let [start, end] = wire.ports.map(|port| &self.ports[port]);
+            let is_fan = !upper.is_peer_of(lower) && start.side == Side::Bottom;
+            end.wire_count == 1 && (start.wire_count == 1 || is_fan)
+        };
+        let trunks = self.wires.iter().filter(|wire| matches!(wire.course, Course::Trunk(_)));
+        trunks.count() <= 1 && self.wires.iter().all(is_clear)
     }
 
     /// Gives each wire its corners and its gate. `levels` has the height at which a wall can stand below each row.
@@ -269,29 +283,62 @@ impl Connector<'_> {
         } else {
             Side::Bottom
         };
-        [upper, lower].map(|card| self.door(card, side, card.seat.middle()))
+        let peers = self.seating.row(upper.row).map(|card| card.seat.node);
+        let neighbors = self.cluster.neighbors(upper.seat.node);
+        let linked: Vec<usize> = peers
+            .filter(|node| *node == upper.seat.node || neighbors.contains(node))
+            .collect();
+        match linked[..] {
+            // Of three in a row, neighbors use the doors that face each other, and the outer two the others.
+            [left, _, right] if side == Side::Bottom => {
+                let is_outer = upper.seat.node == left && lower.seat.node == right;
+                let outward = if is_outer { -1.0 } else { 1.0 };
+                [half_door(upper, outward), half_door(lower, -outward)]
+            }
+            _ => [upper, lower].map(|card| self.door(card, side, card.seat.middle())),
+        }
     }
 
     fn to_next_row(&self) -> [Port; 2] {
-        /// The least distance of a door from the corner of its card.
-        const CORNER_ROOM: f64 = 40.0;
         /// How far the doors of a small card spread toward the cards below it, as a share of its width.
         const FAN: f64 = 0.7;
 
         let Self { upper, lower, .. } = *self;
         let across = lower.seat.middle() - upper.seat.middle();
+        let entrance = if lower.seat.is_bar {
+            upper.seat.middle()
+        } else {
+            self.entrance()
+        };
         let is_right_above = upper.is_person()
             && self.cluster.neighbors(upper.seat.node).len() == 1
-            && across.abs() < upper.seat.width / 2.0 - CORNER_ROOM;
-        let top = if upper.seat.is_bar || (is_right_above && !lower.seat.is_bar) {
-            lower.seat.middle()
+            && (entrance - upper.seat.middle()).abs() < upper.seat.width / 2.0 - CORNER_ROOM;
+        let top = if upper.seat.is_bar || is_right_above {
+            entrance
         } else if self.fans_out() {
             upper.seat.middle() + (across / self.seating.width * upper.seat.width * FAN).round()
         } else {
             upper.seat.middle()
         };
-        let bottom = if lower.seat.is_bar { upper } else { lower }.seat.middle();
-        [self.door(upper, Side::Bottom, top), self.door(lower, Side::Top, bottom)]
+        [
+            self.door(upper, Side::Bottom, top),
+            self.door(lower, Side::Top, entrance),
+        ]
+    }
+
+    /// Returns where the wire enters the lower card. Each person in the row above it has a door of her own.
+    fn entrance(&self) -> f64 {
+        let Self { upper, lower, .. } = *self;
+        let neighbors = self.cluster.neighbors(lower.seat.node);
+        let row = self.seating.row(upper.row).filter(|card| card.is_person());
+        let visitors: Vec<usize> = row
+            .map(|card| card.seat.node)
+            .filter(|node| neighbors.contains(node))
+            .collect();
+        match visitors.iter().position(|node| *node == upper.seat.node) {
+            Some(place) => lower.seat.left + lower.seat.width * (place as f64 + 0.5) / visitors.len() as f64,
+            None => lower.seat.middle(),
+        }
     }
 
     /// Whether the upper card is a small one, such as a proxy, with a door for each card below it. Those doors have no

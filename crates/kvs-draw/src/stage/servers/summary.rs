@@ -65,7 +65,7 @@ fn crashed(view: &ClusterView<'_>, id: NodeId, contents: &Contents<'_>) -> Serve
         Role::Proxy | Role::TimestampServer | Role::ViewService => None,
         _ if has_data => Some("this is on its disk"),
         _ if view.world.disk(id).files().next().is_some() => Some("only its disk is left"),
-        _ => Some("its memory is gone"),
+        _ => Some("its data is gone"),
     };
     let remarks = contents
         .kind_with_name()
@@ -104,12 +104,11 @@ fn stored_state(view: &ClusterView<'_>, id: NodeId, contents: &Contents<'_>) -> 
         }
         other_keys.extend(counts.into_iter().map(|count| vec![remark_piece(count)]));
 
-        let awaited = view.options.key.as_ref().or(view.latest_key);
-        if let Some(key) = awaited
-            && lines.is_empty()
-            && view.config.sharding.is_none()
-        {
-            summary.keys.push((label_of(key), Vec::new()));
+        match view.options.key.as_ref().or(view.latest_key) {
+            _ if !lines.is_empty() => {}
+            Some(key) if view.config.sharding.is_none() => summary.keys.push((label_of(key), Vec::new())),
+            _ if view.player.world().is_up(id) => other_keys.push(vec![remark_piece("no data".into())]),
+            _ => {}
         }
     }
     summary.card.slots = vec![other_keys, log_rows(view, id), field_rows(view, &values, contents)];
@@ -214,7 +213,7 @@ fn log_rows(view: &ClusterView<'_>, id: NodeId) -> Vec<Row> {
             }
             // The server has the effect of this entry, from a snapshot or a transfer of state.
             None if index < status.next_to_apply => chip.row = vec![number, remark_piece("applied".into())],
-            None => {}
+            None => chip.row = vec![number, remark_piece("–".into())],
         }
         Piece::Chip(chip)
     };
@@ -244,7 +243,7 @@ fn tally_rows(view: &ClusterView<'_>, contents: &Contents<'_>) -> Vec<Row> {
     };
     let mut seats: Row = (0..*needed).map(seat).collect();
     seats.push(Piece::Words(
-        format!("{} of {needed}", answered.len().min(*needed)),
+        format!("{}\u{a0}of\u{a0}{needed}", answered.len().min(*needed)),
         Style::LABEL,
     ));
     let label = if tally.label.is_empty() {

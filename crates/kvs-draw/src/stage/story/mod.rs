@@ -77,7 +77,7 @@ struct NodeSnapshot {
 
 impl Snapshot {
     /// Selects the player's current moment. Returns `None` for what needs a [`Stage`](super::Stage): a larger cluster,
-    /// roles, the outlines of quorums, or traffic.
+    /// roles, clients that run transactions, the outlines of quorums, or traffic.
     pub fn take(player: &Player, options: &StageOptions, story: &Story) -> Option<Self> {
         let mut view = ClusterView::new(player, options);
         let has_note = |person: &NodeId| options.notes.iter().any(|(node, _)| node == person);
@@ -110,13 +110,15 @@ impl Snapshot {
 }
 
 /// Lays out snapshots of one story at a width in pixels. All sheets have the same height and the same places.
-pub fn lay_out(snapshots: &[Snapshot], width: f64) -> Vec<Sheet> {
+///
+/// Returns `None` without a snapshot, and if the links would have to share their wires at this width.
+pub fn lay_out(snapshots: &[Snapshot], width: f64) -> Option<Vec<Sheet>> {
     if snapshots.is_empty() {
-        return Vec::new();
+        return None;
     }
     let cluster = assemble(snapshots);
-    let layout = ClusterLayout::new(&cluster, width, TypeScale::FONT_SIZE_MIN);
-    cluster.moments.iter().map(|moment| layout.draw(moment)).collect()
+    let layout = ClusterLayout::new(&cluster, width, TypeScale::FONT_SIZE_MIN)?;
+    Some(cluster.moments.iter().map(|moment| layout.draw(moment)).collect())
 }
 
 fn has_arrangement(view: &ClusterView<'_>) -> bool {
@@ -128,6 +130,7 @@ fn has_arrangement(view: &ClusterView<'_>) -> bool {
     (1..=servers_max).contains(&view.servers.len())
         && view.people.len() <= PEOPLE_MAX
         && !config.has_role(Role::Acceptor)
+        && !config.clients_run_transactions()
 }
 
 fn select_person(view: &ClusterView<'_>, id: NodeId, story: &Story) -> NodeSnapshot {

@@ -6,7 +6,7 @@ use kvs_process::client::ClientNode;
 use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Value};
 use kvs_process::process::NodeId;
-use kvs_sim::check::AnomalyKind;
+use kvs_sim::check::{AnomalyKind, all_lost_writes};
 use kvs_sim::{Input, Operation};
 
 use super::Story;
@@ -100,7 +100,7 @@ fn outcome(view: &ClusterView<'_>, number: usize, operation: &Operation) -> Vec<
     let is_uncommitted = client.is_some_and(ClientNode::is_in_transaction) && !operation.op().puts().is_empty();
     if response.refusal().is_some() {
         vec![large("refused", Hue::None)]
-    } else if anomaly == Some(AnomalyKind::LostWrite) {
+    } else if anomaly == Some(AnomalyKind::LostWrite) || is_lost(view, operation) {
         vec![large("lost", BAD_HUE), remark("although confirmed", BAD_HUE)]
     } else if *operation.op() == KVSOperation::Transaction(TransactionOp::Abort) {
         vec![large("aborted", Hue::None)]
@@ -113,6 +113,15 @@ fn outcome(view: &ClusterView<'_>, number: usize, operation: &Operation) -> Vec<
     } else {
         answer(view, operation, response, is_wrong)
     }
+}
+
+/// Whether a confirmed write is gone. A later anomaly, such as the read that misses it, doesn't bring it back.
+fn is_lost(view: &ClusterView<'_>, write: &Operation) -> bool {
+    let Some(run) = view.player.checked_run() else {
+        return false;
+    };
+    let lost = all_lost_writes(&run, &|key| write.op().writes(key), &|_, _| false);
+    lost.iter().any(|operation| operation.id == write.id)
 }
 
 fn answer(view: &ClusterView<'_>, operation: &Operation, response: &KVSResponse, is_wrong: bool) -> Vec<Row> {

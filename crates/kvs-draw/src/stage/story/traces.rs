@@ -5,7 +5,7 @@
 //! 1. one that is on its way for a shown request,
 //! 2. one that such a request has lost to a fault that lasts,
 //! 3. one on the chain of causes from such a request to its reply,
-//! 4. the one that has first brought a server a value that it still has.
+//! 4. the one that has first brought a server a value that it still has, under the key of such a request.
 
 use std::cmp::Reverse;
 use std::iter::successors;
@@ -55,13 +55,10 @@ pub(super) fn select(view: &ClusterView<'_>, story: &Story) -> Vec<Trace> {
     };
 
     let changes = selector.changes();
-    let candidates = [
-        selector.on_their_way(),
-        selector.lost(),
-        selector.chains(),
-        changes.clone(),
-    ]
-    .concat();
+    let mut candidates = selector.on_their_way();
+    candidates.extend(selector.lost());
+    selector.add_chains(&mut candidates);
+    candidates.extend(&changes);
     let mut chosen: Vec<&Trip<'_>> = Vec::new();
     for trip in candidates {
         if selector.is_visible(trip) && !chosen.iter().any(|other| other.has_way_of(trip)) {
@@ -121,23 +118,21 @@ impl<'a> Selector<'a> {
             && earlier.any(|trip| is_same_request(trip) && trip.to != lost.to && trip.has_arrived())
     }
 
-    /// Where two chains share a link, the older one keeps only its person's own messages.
-    fn chains(&self) -> Vec<&Trip<'a>> {
-        let mut chains: Vec<&Trip<'a>> = Vec::new();
-        for (_, operation) in &self.requests {
+    /// A chain keeps only its person's own messages if another request has taken one of its links. Half of it would
+    /// seem to be a part of that request.
+    fn add_chains<'b>(&'b self, chosen: &mut Vec<&'b Trip<'a>>) {
+        for (number, operation) in &self.requests {
             if operation.is_answered_by(self.story.start) {
                 continue;
             }
+            let is_foreign = |other: &&&Trip<'_>| self.request_of(other).is_none_or(|(own, _)| own != number);
+            let is_taken = |trip: &&Trip<'a>| chosen.iter().filter(is_foreign).any(|other| other.has_way_of(trip));
             let mut chain = self.chain_of(operation);
-            if chain
-                .iter()
-                .any(|trip| chains.iter().any(|other| other.has_way_of(trip)))
-            {
+            if chain.iter().any(is_taken) {
                 chain.retain(|trip| trip.joins(operation.client()));
             }
-            chains.extend(chain);
+            chosen.extend(chain);
         }
-        chains
     }
 
     /// Returns the trips that have led to a request's reply, in their order, beginning with the request itself.
@@ -177,7 +172,8 @@ impl<'a> Selector<'a> {
             let (TripEnd::Arrived(at), Some(carried)) = (trip.end, self.carried_by(trip)) else {
                 continue;
             };
-            if seen.contains(&carried) {
+            let is_subject = |(_, operation): &&(usize, Operation)| operation.op().keys().contains(&carried.key);
+            if seen.contains(&carried) || !self.requests.iter().any(is_subject) {
                 continue;
             }
             seen.push(carried);
