@@ -374,10 +374,8 @@ fn the_verdict_is_no_good_news_beside_a_lost_write() {
 #[test]
 fn a_rumor_on_its_way_to_a_crashed_server_hides_no_loss() {
     let actions = [
-        "hold Rumor",
-        "Alice: put name=Ada",
-        "run 3s",
-        "crash Tokyo; crash Lima; crash Berlin",
+        "hold Rumor; Alice: put name=Ada",
+        "run 3s; crash Tokyo; crash Lima; crash Berlin",
     ];
 
     let narration = last_narration("replicated?anti-entropy=off", &actions);

@@ -13,6 +13,9 @@ use crate::task::fixed_speed;
 
 /// With reduced motion, how much simulated time [`Playthrough::jump`] waits for something to happen.
 const JUMP_WAIT: Span = Span::from_secs(1);
+/// The most simulated time of a jump. A client that is cut off may retry for minutes, and the reader has to act before
+/// it gives up.
+const JUMP_TIME_MAX: Span = Span::from_secs(15);
 /// The maximum number of points in time that `Playthrough::jump` steps through while it waits for the run to become
 /// quiet. A run under load never does.
 const JUMP_INSTANTS_MAX: u32 = 2_000;
@@ -110,6 +113,7 @@ impl Playthrough {
         }
 
         let deadline = player.now() + JUMP_WAIT;
+        let time_limit = player.now() + JUMP_TIME_MAX;
         let work_limit = player.work() + JUMP_WORK_MAX;
         let mut was_busy = false;
         let mut changes = player.apply(Command::Pause)?;
@@ -118,7 +122,8 @@ impl Playthrough {
         // The goals may hold only briefly, so check them at every instant.
         for _ in 0..JUMP_INSTANTS_MAX {
             let is_quiet = player.is_quiet();
-            if player.work() >= work_limit || (is_quiet && (was_busy || player.now() >= deadline)) {
+            let is_at_limit = player.work() >= work_limit || player.now() >= time_limit;
+            if is_at_limit || (is_quiet && (was_busy || player.now() >= deadline)) {
                 break;
             }
             was_busy |= !is_quiet;

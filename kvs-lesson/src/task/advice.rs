@@ -120,12 +120,11 @@ impl Solution {
             trial.wait(delay);
             let trial = trial.after(&plan);
             if trial.has_won() {
-                let needed = if delay == Span::ZERO {
-                    trial.step_times().len()
-                } else {
-                    0
-                };
-                return Some(Advice::Plan(plan[..needed].to_vec()));
+                if delay > Span::ZERO {
+                    return Some(Advice::Plan(Vec::new()));
+                }
+                let needed = &plan[..trial.step_times().len()];
+                return Some(Advice::Plan(self.without_repetitions(needed, &here, player).to_vec()));
             }
             if trial.is_cut_short() || !budget.pay_for(&trial) {
                 return None;
@@ -133,6 +132,19 @@ impl Solution {
         }
         // Failed trials mean nothing if the solution itself fails in one, for example because of its timing.
         self.rehearse().map(|_| Advice::DeadEnd)
+    }
+
+    /// Leaves out the first steps of a winning plan if the reader has taken them, and the rest wins, too. Otherwise, a
+    /// hint could ask for the same click again and again.
+    fn without_repetitions<'a>(&self, mut plan: &'a [Step], here: &Trial<'_>, player: &Player) -> &'a [Step] {
+        let moves = self.moves_of(player);
+        while let [first, rest @ ..] = plan
+            && moves.iter().any(|made| takes_step(made, &first.inputs[0]))
+            && here.clone().after(rest).has_won()
+        {
+            plan = rest;
+        }
+        plan
     }
 
     /// Returns the plans in the order of preference: to wait, to go on, to skip or repeat steps, and to repair first.

@@ -89,3 +89,24 @@ fn a_paused_run_does_not_fall_back_to_the_words_before_the_readers_moves() {
     assert!(!reader.has_won());
     assert_eq!(words(&reader).reason, "Now let the run play on.");
 }
+
+#[test]
+fn a_hint_does_not_repeat_a_step_that_still_counts() {
+    let mut reader = at_task("lock_granted_twice");
+
+    play(&mut reader, "cut Berlin | Tokyo; Alice: put lock=Alice -> Berlin; crash Lima; Bob: put lock=Bob -> Tokyo");
+    play(&mut reader, "cut Tokyo | Lima; Alice: put lock=Alice -> Berlin");
+
+    assert_eq!(hint(&mut reader), "Press Bob's button “take the lock”.");
+}
+
+#[test]
+fn without_motion_a_click_leaves_a_client_time_to_retry() {
+    let mut reader = at_task("one_server/forgotten_ids");
+    reader.wants_reduced_motion = true;
+
+    reader.perform(SceneAction::Press(0)).unwrap();
+    reader.wait(1_000).unwrap();
+
+    assert_eq!(hint(&mut reader), "Heal the wall.");
+}
