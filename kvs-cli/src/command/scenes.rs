@@ -186,6 +186,8 @@ impl SceneChecks {
                     findings
                         .unchecked
                         .extend(self.unchecked_part(&review).map(|part| scene.locate(part)));
+                    let notes = review.hidden_notes().into_iter();
+                    findings.warnings.extend(notes.map(|note| scene.locate(note)));
                     if searches_wins {
                         let wins = review.cheap_wins().into_iter();
                         findings.warnings.extend(wins.map(|win| scene.locate(win)));

@@ -8,7 +8,8 @@
 //! 1. [`Review::new`] checks that the whole scene can be displayed (`on_open.rs` and `listing.rs`). The playground runs
 //!    the same checks whenever it opens a scene.
 //! 2. [`Review::play`] has a [`SimulatedReader`] win the scene's tasks (`play.rs`) or its puzzle (`puzzle.rs`), and
-//!    type-checks the code of its exercise (`hole.rs`). Most new checks belong here.
+//!    type-checks the code of its exercise (`hole.rs`). Most new checks belong here. [`Review::hidden_notes`] warns of
+//!    notes that no picture has (`notes.rs`).
 //! 3. [`Review::try_suggestions`] tests the suggested answers to the exercise (`suggestions.rs`), and
 //!    [`Review::cheap_wins`] warns of ways to win that the author has overlooked (`cheap_wins.rs`).
 //!
@@ -25,6 +26,7 @@ mod hole;
 mod hole_names;
 mod lines;
 mod listing;
+mod notes;
 mod on_open;
 mod play;
 mod puzzle;

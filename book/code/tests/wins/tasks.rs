@@ -308,3 +308,12 @@ fn two_notes_of_one_instant_are_both_shown() {
 
     assert_eq!(notes, [(NodeId(0), "leads · is slow".into())]);
 }
+
+#[test]
+fn an_author_is_warned_of_a_note_at_a_hidden_server() {
+    let text = "zoo replicated\nhide R3\nsay \"Look.\"\nnote R1 \"seen\"\nnote R3 \"unseen\"\nrun 1s";
+
+    let warnings = Review::new(text, crate::library()).unwrap().hidden_notes();
+
+    assert_eq!(warnings.iter().map(|warning| warning.line).collect::<Vec<_>>(), [5]);
+}
