@@ -20,7 +20,7 @@ const DESCRIBE_SVG: &str = "
         name,
         root: svg.localName,
         height: Number(svg.getAttribute('height')),
-        hasCluster: svg.querySelector('.cluster') !== null,
+        hasCluster: svg.querySelector('.sheet') !== null,
         texts: [...svg.querySelectorAll('text')].map((text) => text.textContent),
     }";
 
