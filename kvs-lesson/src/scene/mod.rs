@@ -32,6 +32,7 @@ pub use self::passage::{Cue, CueEffect, Passage, PassageText, Question, ScenePar
 pub use self::still::{Moments, Still};
 pub use self::still_kind::{StillKind, UnknownStillKind};
 use self::subject::Subject;
+use crate::emphasis::without_markup;
 use crate::library::Library;
 use crate::puzzle::Puzzle;
 
@@ -123,6 +124,11 @@ impl Scene {
             is_scene: true,
             ..StageOptions::default()
         }
+    }
+
+    /// Returns the title as plain text, if the scene has one.
+    pub fn title(&self) -> Option<String> {
+        self.header.title.as_deref().map(without_markup)
     }
 
     /// Returns the picture that stands for the scene if there is room for only one.

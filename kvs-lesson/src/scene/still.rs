@@ -75,11 +75,11 @@ impl<'a> Still<'a> {
 
     /// Draws the given moments of `part`, which is one of the scene's runs, as an SVG file.
     pub fn draw_scene(&self, scene: &Scene, part: &ScenePart, moments: Moments) -> String {
-        let title = scene.header.title.as_deref();
+        let title = scene.title();
         let mut panel = StillPanel::new(self.width);
         if scene.header.lattice.is_some() {
             panel.add_caption(LATTICE_NOTICE);
-            return self.render_single(title, panel);
+            return self.render_single(title.as_deref(), panel);
         }
 
         let is_first_part = std::ptr::eq(part, &raw const scene.parts[0]);
@@ -101,7 +101,7 @@ impl<'a> Still<'a> {
             }
             Moments::At(time) => self.add_moment(&mut panel, scene, part, time),
         }
-        self.render_single(title, panel)
+        self.render_single(title.as_deref(), panel)
     }
 
     /// Draws a captioned panel for the end of each passage.
@@ -129,7 +129,7 @@ impl<'a> Still<'a> {
                 panel.add(drawing);
             }
         }
-        self.render(scene.header.title.as_deref(), panels, columns)
+        self.render(scene.title().as_deref(), panels, columns)
     }
 
     fn render_single(&self, title: Option<&str>, panel: StillPanel) -> String {

@@ -124,8 +124,8 @@ fn opening(scene: &Scene, above: TextAbove<'_>) -> SceneWords {
     };
     let caption = above.caption.unwrap_or_default();
     let Some(prompt) = above.task.or(above.question) else {
-        let title = scene.header.title.as_deref().filter(|title| *title != caption);
-        return SceneWords::of_caption(part.or(title).unwrap_or_default(), caption);
+        let title = scene.title().filter(|title| *title != without_markup(caption));
+        return SceneWords::of_caption(part.or(title.as_deref()).unwrap_or_default(), caption);
     };
 
     let mut words = SceneWords::of_task(prompt);

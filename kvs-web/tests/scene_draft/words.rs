@@ -233,11 +233,13 @@ fn each_caption_of_gossip_that_a_wall_stops_says_so() {
 }
 
 #[test]
-fn a_word_that_looks_like_the_id_of_a_node_stays_in_a_caption() {
+fn a_word_that_looks_like_the_id_of_a_node_stays_in_a_caption_and_in_the_title() {
     let (_, mut draft) = written_story();
 
     draft.set_introduction("Seat C1 is next to `S2`.".into());
+    draft.set_title("Vitamin C2".into());
 
     let picture = preview(&draft.text(), published_library()).unwrap();
+    assert!(picture.contains("<title>Vitamin C2</title>"), "{}", draft.text());
     assert!(picture.contains("C1") && picture.contains("S2"), "{}", draft.text());
 }

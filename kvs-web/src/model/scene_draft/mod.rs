@@ -275,6 +275,9 @@ impl SceneDraft {
         };
         // The author sees the nodes under their names, so her `C1` means something else.
         let names = schedule.names();
+        if let Some(title) = &mut schedule.header.title {
+            *title = names.protect_standard(title);
+        }
         for line in &mut schedule.lines {
             if let Statement::Say(caption) = &mut line.statement {
                 *caption = names.protect_standard(caption);

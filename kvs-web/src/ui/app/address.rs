@@ -115,8 +115,6 @@ fn update_title(runs: &Runs) {
         return set_title(&runs.titles().join(" and "));
     }
     let run = runs.side(Side::First);
-    let scene_title = run
-        .playthrough()
-        .and_then(|playthrough| playthrough.scene().header.title.as_deref());
-    set_title(scene_title.unwrap_or(run.player.config().info().title));
+    let scene_title = run.playthrough().and_then(|playthrough| playthrough.scene().title());
+    set_title(scene_title.as_deref().unwrap_or(run.player.config().info().title));
 }

@@ -96,7 +96,7 @@ impl<'a> SceneView<'a> {
     fn render(&self) -> Html {
         let Self { parts, playthrough, .. } = self;
         let header = &playthrough.scene().header;
-        let title = header.title.clone().unwrap_or_else(|| "Scene".into());
+        let title = playthrough.scene().title().unwrap_or_else(|| "Scene".into());
         let phase = match playthrough.state() {
             PassageState::Playing => "playing",
             PassageState::Asking => "asking",
