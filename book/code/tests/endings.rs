@@ -43,8 +43,11 @@ pub(crate) fn take_detour(attempt: &mut Attempt, random: &mut Stream) {
 }
 
 pub(crate) fn win_by_hints(attempt: &mut Attempt) {
+    let mut hints = Vec::new();
     while !attempt.is_won() {
         attempt.take(Turn::Hint);
+        hints.push(attempt.hint().cloned());
+        assert!(hints.len() < 200, "the hints lead to no win: {:?}", &hints[hints.len() - 4..]);
         match attempt.hint().cloned() {
             Some(Hint::Move { action, .. }) => attempt.take(Turn::Move(action)),
             Some(Hint::GoBack(moves)) => attempt.take(Turn::Undo(moves)),

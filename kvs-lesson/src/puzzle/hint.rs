@@ -38,14 +38,16 @@ impl Puzzle {
             let Some(plan) = self.winning_suffix(&position) else {
                 continue;
             };
-            if kept < count {
-                return Hint::GoBack(count - kept);
-            }
-
             let plan = self.shorten(&position, plan);
-            return Hint::Move {
-                action: plan[0].clone(),
-                moves_to_win: plan.len(),
+
+            // A shortened plan may lead through positions from which no suffix wins. A reader who follows it goes on.
+            let made: Vec<MoveInput> = play.moves().skip(kept).map(|made| made.action.clone()).collect();
+            return match plan.strip_prefix(&made[..]) {
+                Some(rest @ [action, ..]) => Hint::Move {
+                    action: action.clone(),
+                    moves_to_win: rest.len(),
+                },
+                _ => Hint::GoBack(made.len()),
             };
         }
         Hint::NoWay
