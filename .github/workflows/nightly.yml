@@ -38,6 +38,8 @@ jobs:
           - webkit
           - docusaurus
           - deny
+          - doc
+          - readme
           - publish
           - fresh
     steps:

@@ -25,6 +25,7 @@ jobs:
       - uses: actions/checkout@v4
       - uses: ./.github/actions/cache
       - run: scripts/test
+      - run: scripts/test doc readme
 
   tier2:
     runs-on: ubuntu-latest
