@@ -34,6 +34,11 @@ impl Recording {
         }
     }
 
+    /// Whether `other` is the same run, at most with further inputs.
+    pub fn leads_to(&self, other: &Self) -> bool {
+        self.config == other.config && self.seed == other.seed && other.inputs.starts_with(&self.inputs)
+    }
+
     /// Returns the inputs with their moments, in order.
     pub fn inputs(&self) -> &[(Moment, Input)] {
         &self.inputs

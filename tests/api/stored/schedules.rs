@@ -7,14 +7,16 @@ use kvs_sim::schedule::{LANGUAGE_VERSION, Schedule};
 use super::{NEEDS_NEW_VERSION, SCHEDULES, parse, sample};
 use crate::assert_contains;
 
-/// The samples of the lines that version 2 has added.
-const ADDITIONS: [&str; 3] = ["choices", "lattice", "timeout"];
+/// The samples of the lines that each version from 2 on has added.
+const ADDITIONS: [&[&str]; LANGUAGE_VERSION as usize - 1] = [&["choices", "lattice", "timeout"], &["words"]];
 
 /// Returns the path of each sample, without its extension.
 fn sample_paths() -> Vec<String> {
-    let first = SCHEDULES.map(|name| format!("schedule-1/{name}"));
-    let latest = ADDITIONS.map(|name| format!("schedule-{LANGUAGE_VERSION}/{name}"));
-    first.into_iter().chain(latest).collect()
+    let mut paths = Vec::from(SCHEDULES.map(|name| format!("schedule-1/{name}")));
+    for (version, names) in (2..).zip(ADDITIONS) {
+        paths.extend(names.iter().map(|name| format!("schedule-{version}/{name}")));
+    }
+    paths
 }
 
 /// Returns the keyword of a statement or a header line, which may follow the name of a client.

@@ -33,6 +33,7 @@ mod statement;
 pub mod storyboard;
 mod tokens;
 mod vocabulary;
+mod words;
 
 use alloc::boxed::Box;
 use alloc::vec::Vec;
@@ -58,13 +59,14 @@ pub use self::scene::{
 };
 pub use self::statement::{ExpectedOutcome, MessageChoice, QuizAnswer, ServerFault, Statement, Task};
 pub use self::vocabulary::{message_kinds, timer_names};
+pub use self::words::AuthorsWords;
 use crate::Recording;
 use crate::world::Observer;
 
 /// The latest version of the language. A schedule without a `version` line is in version 1.
 ///
 /// Raise it, and have the printer write that line, if a text changes its meaning or the printer writes something new.
-pub const LANGUAGE_VERSION: u32 = 2;
+pub const LANGUAGE_VERSION: u32 = 3;
 
 /// A parsed schedule: a store, and what happens in its simulation.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -11,7 +11,7 @@ use alloc::vec::Vec;
 use kvs_process::process::NodeId;
 use kvs_process::store::{Figure, Guarantee};
 
-use super::{CardChoices, LatticeScene, QuizAnswer, Statement};
+use super::{AuthorsWords, CardChoices, LatticeScene, QuizAnswer, Statement};
 use crate::ManualNetwork;
 
 /// The parsed header lines of a scene. A plain schedule has the default header.
@@ -51,6 +51,8 @@ pub struct SceneHeader {
     pub orders: Vec<OrderTask>,
     /// The order and the contents of the servers' cards.
     pub cards: CardChoices,
+    /// The author's words for people and requests.
+    pub words: AuthorsWords,
     /// Whether clients get their own lines in a puzzle's diagram, even if their messages are delivered automatically.
     pub shows_people: bool,
     /// Which messages a puzzle delivers automatically, and which are left to the reader.
@@ -137,6 +139,7 @@ impl SceneHeader {
             || !self.buttons.is_empty()
             || !self.controls.is_empty()
             || self.cards != *CardChoices::NONE
+            || self.words != AuthorsWords::default()
             || self.has_puzzle_lines()
     }
 }

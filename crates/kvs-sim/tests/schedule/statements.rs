@@ -297,6 +297,9 @@ fn slips_in_an_authors_choices_are_named() {
     for (lines, message) in [
         ("figure time frist", "expected `first`, `second`, `alone`"),
         ("arrange R1 R2 R1", "`R1` is given twice"),
+        (r#"words R1 "waits""#, "expected a client"),
+        (r#"words fetch x "look""#, "expected a client, or a request"),
+        ("words get x", "expected the words for this request"),
         ("show keys cart cart", "`cart` is given twice"),
         (r#"setting values "V" set lww "Last""#, "expected `:` before a label"),
         (r#"setting values "V" set: "A" lww: "A""#, "`A` is given twice"),

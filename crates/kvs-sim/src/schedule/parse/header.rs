@@ -12,11 +12,11 @@ use super::cursor::{Cursor, Parsed};
 use crate::AutoDelivery;
 use crate::schedule::vocabulary::list_message_kinds;
 use crate::schedule::{
-    AllowedMove, CardChoices, CodeChoice, FigurePlace, OrderTask, ParseProblem, SceneHeader, TimerButton,
+    AllowedMove, AuthorsWords, CardChoices, CodeChoice, FigurePlace, OrderTask, ParseProblem, SceneHeader, TimerButton,
 };
 
 /// The keywords of all lines that must come before the first statement.
-pub(super) const HEADER_KEYWORDS: [&str; 31] = [
+pub(super) const HEADER_KEYWORDS: [&str; 32] = [
     "version",
     "zoo",
     "seed",
@@ -40,6 +40,7 @@ pub(super) const HEADER_KEYWORDS: [&str; 31] = [
     "order",
     "card",
     "arrange",
+    "words",
     "allow",
     "auto",
     "lattice",
@@ -75,6 +76,7 @@ impl Cursor<'_> {
             "speed" => header.speed = Some(self.speed()?),
             "card" => header.cards.fields = self.card_fields()?,
             "arrange" => header.cards.order = self.distinct(Self::server_name)?,
+            "words" => self.words_line(&mut header.words)?,
 
             "listing" => header.listing = Some(self.listing()?),
             "hole" => self.hole_line(header)?,
@@ -168,6 +170,28 @@ impl Cursor<'_> {
                 return Ok(());
             }
         }
+    }
+
+    /// Parses the rest of a line such as `words Alice "wants the seat"` or `words put seat=booked "book the seat"`.
+    fn words_line(&mut self, words: &mut AuthorsWords) -> Parsed<()> {
+        if self.peek_node().is_some() {
+            let client = self.client()?;
+            let name = self.names.name(client);
+            if words.wish_of(name).is_some() {
+                return self.fail(ParseProblem::Duplicate(format!("words {name}")));
+            }
+            words
+                .wishes
+                .push((name.into(), self.prose("what her card says before she acts")?));
+            return Ok(());
+        }
+
+        let op = self.single_request("a client, or a request such as `put seat=booked`")?;
+        if words.of_request(&op).is_some() {
+            return self.fail(ParseProblem::Duplicate(format!("words {op}")));
+        }
+        words.requests.push((op, self.prose("the words for this request")?));
+        Ok(())
     }
 
     fn speed(&mut self) -> Parsed<&'static str> {

@@ -68,6 +68,16 @@ impl Cursor<'_> {
         })
     }
 
+    /// Parses one operation with its verb, but without a client or a server.
+    pub(super) fn single_request(&mut self, expected: &str) -> Parsed<KVSOperation> {
+        let is_next = |verb: &&str| self.peek_word() == Some(*verb) && !matches!(*verb, "transfer" | "txn");
+        let Some(verb) = self.operation_verbs().find(is_next) else {
+            return self.expected(expected);
+        };
+        self.advance();
+        self.operation(verb)
+    }
+
     fn operation(&mut self, verb: &str) -> Parsed<KVSOperation> {
         Ok(match verb {
             "put" => self.put()?,

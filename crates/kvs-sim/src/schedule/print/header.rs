@@ -10,7 +10,7 @@ use core::fmt;
 use kvs_process::data::quotes::in_quotes;
 use kvs_process::store::Names;
 
-use super::statement::pattern_text;
+use super::statement::{operation_text, pattern_text};
 use crate::schedule::{
     AllowedMove, CardChoices, ChapterRole, CodeChoice, Control, Excerpt, FigurePlace, FoldedLines, Hole, OptionControl,
     OrderTask, SceneButton, SceneHeader, ShownCode, Slider, Suggestion, TimerButton,
@@ -36,6 +36,12 @@ pub(super) fn write_scene_header(f: &mut fmt::Formatter<'_>, header: &SceneHeade
         writeln!(f, "hide {}", header.hidden.join(" "))?;
     }
     write_card_lines(f, &header.cards)?;
+    for (client, wish) in &header.words.wishes {
+        writeln!(f, "words {client} {}", in_quotes(wish))?;
+    }
+    for (op, words) in &header.words.requests {
+        writeln!(f, "words {} {}", operation_text(op), in_quotes(words))?;
+    }
     write_puzzle_lines(f, header, names)?;
     write_show_lines(f, header)?;
     if let Some(speed) = header.speed {

@@ -204,12 +204,7 @@ impl NamedStatement<'_> {
         call: &Call,
         expect: Option<&ExpectedOutcome>,
     ) -> fmt::Result {
-        write!(f, "{}: ", self.names.name(client))?;
-        match &call.op {
-            // The operation's own `Display` writes a version as `if v2`, but schedules spell it `@2`.
-            KVSOperation::PutIf(key, value, version) => write!(f, "put {key}={value} @{version}")?,
-            op => write!(f, "{op}")?,
-        }
+        write!(f, "{}: {}", self.names.name(client), operation_text(&call.op))?;
         if let Some(server) = call.to {
             write!(f, " -> {}", self.names.name(server))?;
         }
@@ -322,5 +317,13 @@ pub(crate) fn outcome_text(expected: &ExpectedOutcome) -> String {
             let results: Vec<String> = results.iter().map(|result| DisplayValues(result).to_string()).collect();
             format!("batch {{ {} }}", results.join(", "))
         }
+    }
+}
+
+pub(super) fn operation_text(op: &KVSOperation) -> String {
+    match op {
+        // The operation's own `Display` writes a version as `if v2`, but schedules spell it `@2`.
+        KVSOperation::PutIf(key, value, version) => format!("put {key}={value} @{version}"),
+        op => format!("{op}"),
     }
 }
