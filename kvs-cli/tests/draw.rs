@@ -21,6 +21,7 @@ fn draw(options: &str, schedule: &str) -> String {
         .input(schedule)
         .exits_with(SUCCESS)
         .stdout
+        .replace(" </text>", "</text>")
 }
 
 #[test]
@@ -39,7 +40,7 @@ fn default_picture_is_the_figure_of_the_schedule() {
     let figure = draw("", STORY);
 
     assert_contains(&figure, "data-figure=\"time\"");
-    assert_lacks(&figure, "class=\"sheet");
+    assert_lacks(&figure, "class=\"cluster");
 }
 
 #[test]
@@ -51,7 +52,7 @@ fn picture_has_the_requested_width() {
 fn stage_and_figure_can_be_combined() {
     let both = draw("--show stage,time", STORY);
 
-    assert_contains(&both, "class=\"sheet");
+    assert_contains(&both, "class=\"cluster");
     assert_contains(&both, "data-figure=\"time\"");
 }
 

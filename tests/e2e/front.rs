@@ -27,7 +27,7 @@ fn page_after_fresh_read() -> Page {
     let page = open_front_page(NARROW);
     wait_for_phase(&page, "turn");
     page.click(BOB_READS);
-    page.wait_for_text("[data-node=Bob]", "meet is noon");
+    page.wait_for_text("[data-node=Bob]", "gets noon");
     page.wait_for_text("[data-testid=scene-miss]", "Bob got “noon”");
     page
 }

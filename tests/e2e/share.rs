@@ -20,7 +20,7 @@ const DESCRIBE_SVG: &str = "
         name,
         root: svg.localName,
         height: Number(svg.getAttribute('height')),
-        hasCluster: svg.querySelector('.sheet') !== null,
+        hasCluster: svg.querySelector('.cluster') !== null,
         texts: [...svg.querySelectorAll('text')].map((text) => text.textContent),
     }";
 

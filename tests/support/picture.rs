@@ -21,8 +21,7 @@ fn flatten<'a>(element: &'a Element, within: &str, mut origin: Point, all: &mut 
         };
     }
     let within = format!(
-        "{within} {} {} {}",
-        attribute(element, "data-topic"),
+        "{within} {} {}",
         attribute(element, "class"),
         attribute(element, "data-node")
     );
@@ -56,10 +55,25 @@ pub(crate) fn texts(stage: &Element, words: &str) -> Vec<String> {
         .collect()
 }
 
+/// Returns all words on the card of a node.
+pub(crate) fn card(stage: &Element, node: &str) -> String {
+    texts(stage, &format!("node {node}")).join(" ")
+}
+
+#[track_caller]
+pub(crate) fn assert_shows(stage: &Element, node: &str, words: &str) {
+    let card = card(stage, node);
+    assert!(
+        format!("{card} ").contains(&format!(" {words} ")),
+        "`{words}` isn't in `{card}`"
+    );
+}
+
 /// Returns the words of a `text` element, which may consist of several parts.
 fn words_of(text: &Element) -> String {
     let parts = text.children.iter().map(|part| &*part.text);
-    parts.chain([&*text.text]).collect()
+    let words: String = parts.chain([&*text.text]).collect();
+    words.trim_end().replace('\u{a0}', " ")
 }
 
 /// Returns points along a path of straight lines, a few units apart.
@@ -137,18 +151,17 @@ impl Placed<'_> {
             "circle" => [-0.7, -0.7, 1.4, 1.4].map(|factor| factor * number("r")),
             _ => {
                 let size = number("font-size");
-                let has_class =
-                    |element: &Element, class| attribute(element, "class").split(' ').any(|own| own == class);
                 // Bold letters are about 7 % wider.
-                let ems =
-                    |part: &Element| regular_width(&part.text) * if has_class(part, "regular") { 1.0 } else { 1.07 };
-                let width = size * self.element.children.iter().chain([self.element]).map(ems).sum::<f64>();
-                let share_before_anchor = if has_class(self.element, "start") {
-                    0.0
-                } else if has_class(self.element, "end") {
-                    1.0
+                let boldness = if attribute(self.element, "font-weight") == "700" {
+                    1.07
                 } else {
+                    1.0
+                };
+                let width = size * boldness * regular_width(&words_of(self.element));
+                let share_before_anchor = if attribute(self.element, "text-anchor") == "middle" {
                     0.5
+                } else {
+                    0.0
                 };
                 [
                     number("x") - share_before_anchor * width,
@@ -184,10 +197,10 @@ pub(crate) fn misfits_in(stage: &Element) -> Vec<String> {
     let mut parts = Vec::new();
     flatten(stage, "", Point::default(), &mut parts);
     parts.retain(|part| match &*part.element.tag {
-        "rect" | "circle" => ["body", "outline"].contains(&attribute(part.element, "class")),
+        "rect" | "circle" => attribute(part.element, "class") == "body",
         tag => tag == "text",
     });
-    parts.retain(|part| !part.within.contains(" messages "));
+    parts.retain(|part| !part.within.contains(" messages ") && !part.within.contains(" s-band "));
     let extents: Vec<Extent> = parts.iter().map(Placed::extent).collect();
 
     let mut found = Vec::new();

@@ -106,7 +106,7 @@ async fn wall_around_a_client_stops_its_write_until_the_wall_is_removed() {
         page.wait_for("[data-wall][aria-label*='apart from Alice.']").await;
 
         page.click(PUT_BUTTON);
-        page.wait_for("[data-node=Alice] .waits").await;
+        page.wait_for("[data-node=Alice][aria-label*='waits']").await;
         yew::platform::time::sleep(WRITE_TIME_MAX).await;
         assert!(!page.has(SERVER_WITH_WRITE), "{store}");
 

@@ -3,7 +3,6 @@
 //! A [`Player`](kvs_player::Player) holds the run at that moment. The pictures are trees of [`markup`] elements:
 //!
 //! - [`stage`] draws the cluster, with its clients, servers and messages.
-//! - [`sheet`] paints what `kvs_layout` has laid out, which is the still stage of a small cluster.
 //! - [`figure`] draws one aspect of the run, such as the logs, the votes or the hash ring.
 //! - [`board`] shows a puzzle or a failing run step by step, and [`report`] exports a failing run as an HTML page.
 
@@ -19,7 +18,7 @@ pub mod milestones;
 mod placer;
 pub mod report;
 mod selection;
-pub mod sheet;
+mod sheet;
 pub mod stage;
 mod text;
 mod vocabulary;

@@ -72,6 +72,17 @@ impl Element {
         self
     }
 
+    /// Adds CSS classes to those that the element has.
+    #[must_use]
+    pub fn with_class(mut self, class: &str) -> Self {
+        let Some((_, classes)) = self.attributes.iter_mut().find(|(name, _)| name == "class") else {
+            return self.with("class", class);
+        };
+        classes.push(' ');
+        classes.push_str(class);
+        self
+    }
+
     /// Adds a numeric attribute, rounded to one decimal.
     #[must_use]
     pub fn at(self, name: &'static str, value: f64) -> Self {

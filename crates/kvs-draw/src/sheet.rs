@@ -1,8 +1,7 @@
-//! Paints a [`Sheet`] as SVG. The elements carry only geometry: `styles/sheet.css` has their colors and strokes.
+//! Paints the items of a sheet as SVG. The elements carry only geometry: `styles/sheet.css` has colors and strokes.
 
-use kvs_layout::{Hue, Icon, Item, Line, Panel, PanelKind, Point, Sheet, Sign, Text, Vec2};
+use kvs_layout::{Hue, Icon, Item, Line, Panel, PanelKind, Point, Rect, Sign, Text, Vec2};
 
-use crate::figure::Drawing;
 use crate::markup::{Element, element, number};
 use crate::text::isolated;
 
@@ -10,24 +9,14 @@ use crate::text::isolated;
 const ICON_SIDE: f64 = 16.0;
 const CORNER_RADIUS: f64 = 11.0;
 const HEAD_LENGTH: f64 = 7.0;
+/// How far the highlight of a text reaches beyond its ends.
+const GLOW_MARGIN: f64 = 2.0;
 
-/// Paints a sheet that shows a cluster.
-pub fn draw(sheet: &Sheet) -> Drawing {
-    let view_box = format!("0 0 {} {}", number(sheet.size.width), number(sheet.size.height));
-    let root = element("svg").with("class", "sheet").with("viewBox", view_box);
-    Drawing {
-        root: root.children(sheet.items.iter().map(paint_item)),
-        height: sheet.size.height,
-        description: "The cluster.".into(),
-        axis: None,
-    }
-}
-
-fn paint_item(item: &Item) -> Element {
+pub(crate) fn paint_item(item: &Item) -> Element {
     match item {
         Item::Text(text) => paint_text(text),
         Item::Sign(sign) => paint_sign(sign),
-        Item::Panel(panel) => paint_panel(panel),
+        Item::Panel(panel) => fill_panel(element("g"), panel),
         Item::Line(line) => paint_line(line),
     }
 }
@@ -66,6 +55,12 @@ fn paint_sign(sign: &Sign) -> Element {
         ),
         Icon::Power => ("sign", "M8 1.8v6M4.6 4.1a5.5 5.5 0 1 0 6.8 0"),
         Icon::Check => ("check", "M2.8 8.6l3.5 3.5 6.9-8"),
+        Icon::Ring => ("sign", "M8 4a4 4 0 1 0 .01 0z"),
+        Icon::Disc => ("shape", "M8 3.5a4.5 4.5 0 1 0 .01 0z"),
+        Icon::Sun => (
+            "sun",
+            "M8 5a3 3 0 1 0 .01 0zM8 1v1.5M8 13.5V15M1 8h1.5M13.5 8H15M3 3l1 1M12 12l1 1M3 13l1-1M12 4l1-1",
+        ),
         Icon::Cross => ("cross", "M1 1l14 14M15 1 1 15"),
     };
     let scale = sign.area.width() / ICON_SIDE;
@@ -78,23 +73,37 @@ fn paint_sign(sign: &Sign) -> Element {
         .with("d", data)
 }
 
-fn paint_panel(panel: &Panel) -> Element {
+/// Adds the outline and the content of a panel to a group.
+pub(crate) fn fill_panel(group: Element, panel: &Panel) -> Element {
     let radius = match panel.kind {
         PanelKind::Band => 16.0,
         PanelKind::Card | PanelKind::DownCard | PanelKind::Pill | PanelKind::FlyingPill | PanelKind::FadedPill => 11.5,
-        PanelKind::Button | PanelKind::Handle => 8.0,
+        PanelKind::Button | PanelKind::Handle | PanelKind::Dial => 8.0,
         PanelKind::Note | PanelKind::Chip | PanelKind::FirmChip | PanelKind::Blank => 5.0,
     };
-    let outline = element("rect")
-        .at("x", panel.area.x0)
-        .at("y", panel.area.y0)
-        .at("width", panel.area.width())
-        .at("height", panel.area.height())
-        .at("rx", radius);
-    element("g")
-        .with("class", classes(panel.kind.into(), panel.hue))
-        .child(outline)
-        .children(panel.children.iter().map(paint_item))
+    let mut group = group.with_class(&classes(panel.kind.into(), panel.hue));
+    group.children.push(paint_box(panel.area, radius, "body"));
+    for item in &panel.children {
+        let mut painted = paint_item(item);
+        if let Item::Text(text) = item {
+            // The space isn't drawn. It keeps the words apart for voice control, and in a copy of the text.
+            painted.text.push(' ');
+            let glow = || paint_box(text.area.inflate(GLOW_MARGIN, 0.0), 5.0, &classes("glow", text.hue));
+            group.children.extend(text.is_marked.then(glow));
+        }
+        group.children.push(painted);
+    }
+    group
+}
+
+fn paint_box(area: Rect, radius: f64, class: &str) -> Element {
+    element("rect")
+        .with("class", class)
+        .at("x", area.x0)
+        .at("y", area.y0)
+        .at("width", area.width())
+        .at("height", area.height())
+        .at("rx", radius)
 }
 
 fn paint_line(line: &Line) -> Element {

@@ -65,18 +65,6 @@ pub(crate) fn wrapped(text: &str, room: f64) -> Vec<String> {
     }
 }
 
-/// Breaks a text at spaces into lines of `room` ems. A word that is longer than that gets a line of its own.
-pub(crate) fn lines(text: &str, room: f64) -> Vec<String> {
-    let mut lines: Vec<String> = Vec::new();
-    for word in text.split(' ') {
-        match lines.last_mut() {
-            Some(line) if ems(line) + ems(" ") + ems(word) <= room => *line += &format!(" {word}"),
-            _ => lines.push(word.into()),
-        }
-    }
-    lines
-}
-
 /// Isolates the writing direction of a user's text, so that right-to-left text doesn't affect the text around it.
 pub(crate) fn isolated(text: &str) -> String {
     let is_plain = text

@@ -25,6 +25,7 @@ pub(crate) fn request_words(op: &KVSOperation) -> String {
         KVSOperation::Cas(key, old, new) => format!("{} if it is {}", set(key, new), plain(old.as_str())),
         KVSOperation::Get(key) => format!("read {}", plain(key.as_str())),
         KVSOperation::Delete(key) => format!("delete {}", plain(key.as_str())),
+        KVSOperation::Batch(commands) => format!("batch of {}", commands.len()),
         _ => op.to_string(),
     }
 }

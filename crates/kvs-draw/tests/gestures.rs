@@ -6,7 +6,8 @@ use kvs_draw::Selection;
 use kvs_draw::stage::{Intent, Point, Stage, StagePart};
 use kvs_player::Command;
 
-use crate::picture::{center, find, texts};
+use crate::drawing::attribute;
+use crate::picture::{center, find, points_along, texts};
 use crate::screen::{LAPTOP, PHONE, Screen};
 use crate::support::catalog;
 
@@ -83,7 +84,7 @@ fn a_stroke_previews_its_effect_before_the_mouse_is_released() {
     }
 
     assert_eq!(texts(&screen.picture(), "lit name"), ["R3"]);
-    assert_eq!(texts(&screen.picture(), "labels"), ["Cuts off R3"]);
+    assert_eq!(texts(&screen.picture(), "preview"), ["Cuts off R3"]);
 }
 
 #[test]
@@ -106,11 +107,15 @@ fn a_client_that_is_dragged_behind_a_wall_is_on_that_side() {
 #[test]
 fn a_short_stroke_across_a_link_cuts_only_that_link() {
     let mut screen = Screen::new("replicated", LAPTOP);
-    let middle = (center(&screen.picture(), "R1") + center(&screen.picture(), "R2")) * 0.5;
-    let left = middle + Point { x: -25.0, y: 0.0 };
-    let right = middle + Point { x: 25.0, y: 0.0 };
+    let picture = screen.picture();
+    let links = find(&picture, "g", "link");
+    let link = links
+        .iter()
+        .find(|link| attribute(link.element, "data-link") == "R1-R2");
+    let wire = points_along(attribute(&link.unwrap().element.children[0], "d"));
+    let middle = wire[wire.len() / 2];
 
-    screen.drag(StagePart::Ground, &[left, right]);
+    screen.drag(StagePart::Ground, &[-20.0, 20.0].map(|y| middle + Point { x: 0.0, y }));
 
     assert_eq!(screen.reaches("R1"), "R3 C1 C2");
     assert_eq!(screen.player.world().cuts().count(), 2, "one cut in each direction");

@@ -14,8 +14,9 @@ pub(crate) struct Size {
     pub(crate) height: f64,
 }
 
+/// A wider stage would magnify its picture.
 pub(crate) const LAPTOP: Size = Size {
-    width: 960.0,
+    width: 760.0,
     height: 480.0,
 };
 pub(crate) const PHONE: Size = Size {

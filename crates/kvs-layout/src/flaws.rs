@@ -1,7 +1,8 @@
 //! Finds what overlaps, is crossed, lies outside or is missing on a [`Sheet`]. It looks only at the finished items.
 
-use kurbo::{Point, Rect};
+use kurbo::Rect;
 
+use crate::geometry::{crossings, touches};
 use crate::paragraph::printable;
 use crate::{Icon, Item, Line, LineKind, Panel, PanelKind, Sheet, TypeScale};
 
@@ -49,7 +50,7 @@ impl Sheet {
 fn check_siblings(items: &[Item], bounds: Rect, flaws: &mut Vec<Flaw>) {
     let bounds = bounds.inflate(TOLERANCE, TOLERANCE);
     for (index, item) in items.iter().enumerate() {
-        if !bounds.contains_rect(area_of(item)) {
+        if !bounds.contains_rect(item.area()) {
             flaws.push(Flaw::Outside(describe(item)));
         }
         let overlapping = items[..index].iter().filter(|earlier| overlaps(earlier, item));
@@ -68,23 +69,23 @@ fn overlaps(below: &Item, above: &Item) -> bool {
         (Item::Panel(band), _) if band.kind == PanelKind::Band => false,
         // A note hangs over the edge of its card.
         (Item::Panel(card), Item::Panel(note)) if note.kind == PanelKind::Note && card.nodes == note.nodes => {
-            card.children.iter().any(|child| meet(area_of(child), note.area))
+            card.children.iter().any(|child| meet(child.area(), note.area))
         }
-        _ => meet(area_of(below), area_of(above)),
+        _ => meet(below.area(), above.area()),
     }
 }
 
 fn runs_through(line: &Line, item: &Item) -> bool {
     let area = match item {
         Item::Line(wire) => {
-            let crosses = |part: Rect| parts_of(wire).any(|other| part.overlaps(other));
-            return line.kind == LineKind::Wall && wire.kind == LineKind::Wire && parts_of(line).any(crosses);
+            let is_forbidden = line.kind == LineKind::Wall && wire.kind == LineKind::Wire;
+            return is_forbidden && !crossings(&line.points, &wire.points).is_empty();
         }
         Item::Sign(sign) if sign.icon == Icon::Cross => return false,
         Item::Panel(panel) if may_pass_under(line, panel) => return false,
-        _ => area_of(item).inflate(-TOLERANCE, -TOLERANCE),
+        _ => item.area().inflate(-TOLERANCE, -TOLERANCE),
     };
-    parts_of(line).any(|part| part.overlaps(area))
+    touches(&line.points, area)
 }
 
 /// A line may pass only under what stands on it: a pill or a note of one of its ends, or the button of its link.
@@ -98,26 +99,9 @@ fn may_pass_under(line: &Line, panel: &Panel) -> bool {
     }
 }
 
-/// Returns the straight parts of a line. All are level or upright, so each is a rectangle without an area.
-fn parts_of(line: &Line) -> impl Iterator<Item = Rect> {
-    line.points.windows(2).map(|ends| Rect::from_points(ends[0], ends[1]))
-}
-
 fn meet(one: Rect, other: Rect) -> bool {
     let shared = one.intersect(other);
     shared.width() > TOLERANCE && shared.height() > TOLERANCE
-}
-
-fn area_of(item: &Item) -> Rect {
-    match item {
-        Item::Text(text) => text.area,
-        Item::Sign(sign) => sign.area,
-        Item::Panel(panel) => panel.area,
-        Item::Line(line) => {
-            let first = line.points.first().copied().unwrap_or(Point::ORIGIN);
-            parts_of(line).fold(Rect::from_points(first, first), |area, part| area.union(part))
-        }
-    }
 }
 
 fn words_of(item: &Item) -> String {

@@ -21,6 +21,7 @@ mod block;
 pub mod cluster;
 mod flaws;
 mod font;
+mod geometry;
 mod hue;
 mod paragraph;
 mod sheet;

@@ -224,6 +224,7 @@ impl Paragraph {
                 is_bold: style.is_bold,
                 hue: style.hue,
                 is_centered: align == Align::Center,
+                is_marked: style.is_marked,
             })],
         }
     }

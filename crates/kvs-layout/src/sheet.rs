@@ -43,6 +43,8 @@ pub struct Text {
     pub hue: Hue,
     /// Whether the words are centered in their area, and don't begin at its left edge. A real font is often narrower.
     pub is_centered: bool,
+    /// Whether the words are highlighted.
+    pub is_marked: bool,
 }
 
 /// An icon at its place.
@@ -65,6 +67,10 @@ pub enum Icon {
     Scissors,
     Power,
     Check,
+    Ring,
+    Disc,
+    /// A disc with rays.
+    Sun,
     /// The only icon that may stand on a line.
     Cross,
 }
@@ -112,6 +118,8 @@ pub enum PanelKind {
     FirmChip,
     /// The place of something that isn't there.
     Blank,
+    /// The place of a clock's face.
+    Dial,
 }
 
 /// A path of straight parts. A painter may round its corners.
@@ -139,6 +147,8 @@ pub enum LineKind {
     CutWire,
     /// A partition.
     Wall,
+    /// A part of the mark for a cut in one direction.
+    Bar,
     /// The way that a message has taken.
     Arrow,
     /// The way of a message that hasn't arrived yet.
@@ -147,8 +157,27 @@ pub enum LineKind {
     FadedArrow,
 }
 
+impl LineKind {
+    /// Whether the line stops messages.
+    pub(crate) fn is_obstacle(self) -> bool {
+        matches!(self, Self::Wall | Self::Bar)
+    }
+}
+
 impl Item {
-    pub(crate) fn shift(&mut self, by: Vec2) {
+    /// Returns the smallest rectangle around the item.
+    pub fn area(&self) -> Rect {
+        match self {
+            Self::Text(Text { area, .. }) | Self::Sign(Sign { area, .. }) | Self::Panel(Panel { area, .. }) => *area,
+            Self::Line(line) => {
+                let points = line.points.iter().map(|point| Rect::from_points(*point, *point));
+                points.reduce(|area, point| area.union(point)).unwrap_or_default()
+            }
+        }
+    }
+
+    /// Moves the item, with all that is in it.
+    pub fn shift(&mut self, by: Vec2) {
         match self {
             Self::Text(Text { area, .. }) | Self::Sign(Sign { area, .. }) => *area = *area + by,
             Self::Panel(panel) => {

@@ -24,6 +24,8 @@ pub struct Style {
     pub is_bold: bool,
     /// The color of the text.
     pub hue: Hue,
+    /// Whether the text is highlighted.
+    pub is_marked: bool,
 }
 
 impl Style {
@@ -39,13 +41,24 @@ impl Style {
     pub const VALUE: Self = Self::new(Emphasis::Value, true, Hue::None);
 
     const fn new(emphasis: Emphasis, is_bold: bool, hue: Hue) -> Self {
-        Self { emphasis, is_bold, hue }
+        Self {
+            emphasis,
+            is_bold,
+            hue,
+            is_marked: false,
+        }
     }
 
     /// Returns this style in another color.
     #[must_use]
     pub const fn in_hue(self, hue: Hue) -> Self {
         Self { hue, ..self }
+    }
+
+    /// Returns this style with or without a highlight.
+    #[must_use]
+    pub const fn marked_if(self, is_marked: bool) -> Self {
+        Self { is_marked, ..self }
     }
 
     /// Returns this style in bold.

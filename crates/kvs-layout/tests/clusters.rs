@@ -1,6 +1,6 @@
 //! Generated clusters have no flaw, and nothing in them moves.
 
-use kvs_layout::cluster::{Cluster, ClusterLayout, Moment, NodeKind};
+use kvs_layout::cluster::{Arrangement, Cluster, ClusterLayout, Moment, NodeKind, Room};
 use kvs_layout::{Icon, Item, Line, LineKind, PanelKind, Point, Rect, Sheet};
 
 use crate::samples::Sampler;
@@ -9,17 +9,25 @@ const WIDTHS: [f64; 5] = [320.0, 360.0, 480.0, 720.0, 1_000.0];
 const CLUSTERS: u64 = 400;
 
 /// Lays out each generated cluster at one of the widths, and collects the complaints about its sheets.
-fn assert_no_complaints(complaints_about: impl Fn(&Cluster, &[Sheet]) -> Vec<String>) {
+fn assert_no_complaints(
+    sample: fn(Sampler) -> (Cluster, Arrangement),
+    complaints_about: impl Fn(&Cluster, &[Sheet]) -> Vec<String>,
+) {
     let mut complaints = Vec::new();
     let mut laid_out = 0;
     for (seed, width) in (0..CLUSTERS).zip(WIDTHS.into_iter().cycle()) {
-        let cluster = Sampler::new(seed).cluster();
-        let font_size = if seed % 7 == 0 { 16.0 } else { 13.0 };
-        let Some(layout) = ClusterLayout::new(&cluster, width, font_size) else {
+        let (cluster, arrangement) = sample(Sampler::new(seed));
+        let room = Room {
+            width,
+            height_min: if seed % 7 == 0 { 600.0 } else { 0.0 },
+            height_max: 600.0,
+        };
+        let Some(layout) = ClusterLayout::new(&cluster, &[arrangement], room) else {
             continue;
         };
         laid_out += 1;
-        let sheets: Vec<Sheet> = cluster.moments.iter().map(|moment| layout.draw(moment)).collect();
+        let draw = |moment| layout.draw(moment, &layout.walls(moment, &[]));
+        let sheets: Vec<Sheet> = cluster.moments.iter().map(draw).collect();
         let first = complaints_about(&cluster, &sheets).into_iter().next();
         complaints.extend(first.map(|complaint| format!("seed {seed} at {width} px: {complaint}")));
     }
@@ -47,45 +55,48 @@ fn cards_of(sheet: &Sheet) -> Vec<Rect> {
     cards.collect()
 }
 
+fn flaws_of(_: &Cluster, sheets: &[Sheet]) -> Vec<String> {
+    let flaws = sheets.iter().flat_map(Sheet::flaws);
+    flaws.map(|flaw| flaw.to_string()).collect()
+}
+
 #[test]
-fn no_moment_has_a_flaw() {
-    assert_no_complaints(|_, sheets| {
-        sheets
-            .iter()
-            .flat_map(Sheet::flaws)
-            .map(|flaw| flaw.to_string())
-            .collect()
-    });
+fn no_moment_of_a_small_cluster_has_a_flaw() {
+    assert_no_complaints(Sampler::small, flaws_of);
+}
+
+#[test]
+fn no_moment_of_a_large_cluster_has_a_flaw() {
+    assert_no_complaints(Sampler::large, flaws_of);
 }
 
 #[test]
 fn the_cards_and_the_height_stay_as_they_are() {
-    assert_no_complaints(|cluster, sheets| {
-        assert_eq!(cards_of(&sheets[0]).len(), cluster.nodes.len());
-        let has_moved = |sheet: &&Sheet| sheet.size != sheets[0].size || cards_of(sheet) != cards_of(&sheets[0]);
-        sheets
-            .iter()
-            .filter(has_moved)
-            .map(|_| "something has moved".into())
-            .collect()
-    });
+    for sample in [Sampler::small, Sampler::large] {
+        assert_no_complaints(sample, |cluster, sheets| {
+            assert_eq!(cards_of(&sheets[0]).len(), cluster.nodes.len());
+            let has_moved = |sheet: &&Sheet| sheet.size != sheets[0].size || cards_of(sheet) != cards_of(&sheets[0]);
+            let moved = sheets.iter().filter(has_moved);
+            moved.map(|_| "something has moved".into()).collect()
+        });
+    }
 }
 
 #[test]
 fn all_lines_are_level_or_upright() {
-    assert_no_complaints(|_, sheets| {
+    assert_no_complaints(Sampler::small, |_, sheets| {
         let parts = sheets.iter().flat_map(lines_of).flat_map(|line| line.points.windows(2));
         let slanted = parts.filter(|ends| (ends[0].x - ends[1].x).abs().min((ends[0].y - ends[1].y).abs()) > 0.6);
         slanted.map(|ends| format!("{ends:?} is slanted")).collect()
     });
 }
 
-/// A cut has a wall across its wire, or a cross on it. One of a single direction is listed below the picture.
+/// A cut has a wall across its wire, or a cross or a button on it. One of a single direction has a bar.
 #[test]
 fn each_cut_is_marked() {
-    assert_no_complaints(|cluster, sheets| {
+    assert_no_complaints(Sampler::small, |cluster, sheets| {
         let unmarked = |(moment, sheet): (&Moment, &Sheet)| {
-            let cuts = moment.cuts.iter().filter(|cut| !is_marked(**cut, cluster, sheet));
+            let cuts = moment.cuts.iter().filter(|cut| !is_marked(**cut, sheet));
             cuts.map(|cut| format!("the cut {cut:?} has no mark"))
                 .collect::<Vec<_>>()
         };
@@ -93,7 +104,7 @@ fn each_cut_is_marked() {
     });
 }
 
-fn is_marked([from, to]: [usize; 2], cluster: &Cluster, sheet: &Sheet) -> bool {
+fn is_marked([from, to]: [usize; 2], sheet: &Sheet) -> bool {
     let parts_of = |line: &Line| -> Vec<Rect> {
         line.points
             .windows(2)
@@ -101,33 +112,28 @@ fn is_marked([from, to]: [usize; 2], cluster: &Cluster, sheet: &Sheet) -> bool {
             .collect()
     };
     let mut marks: Vec<Rect> = Vec::new();
-    let mut listed = String::new();
     for item in &sheet.items {
         match item {
             Item::Line(line) if line.kind == LineKind::Wall => marks.extend(parts_of(line)),
+            Item::Panel(heal) if heal.kind == PanelKind::Handle => marks.push(heal.area),
             Item::Sign(sign) if sign.icon == Icon::Cross => marks.push(sign.area),
-            Item::Text(text) => listed.extend(text.words.split_whitespace()),
+            Item::Line(line) if line.kind == LineKind::Bar && line.nodes == [from, to] => return true,
             _ => {}
         }
     }
     let is_own =
         |line: &&Line| line.kind == LineKind::CutWire && line.nodes.contains(&from) && line.nodes.contains(&to);
     let mut wire = lines_of(sheet).filter(is_own).flat_map(parts_of);
-
-    let [from, to] = [from, to].map(|node| {
-        let name = cluster.nodes[node].name.replace('\u{1}', r"\u{1}");
-        name.split_whitespace().collect::<String>()
-    });
-    wire.any(|part| marks.iter().any(|mark| mark.overlaps(part))) || listed.contains(&format!("{from}→{to}"))
+    wire.any(|part| marks.iter().any(|mark| mark.overlaps(part)))
 }
 
 /// Otherwise, the cross of one person's lost request would seem to end another's, which has arrived.
 #[test]
 fn the_requests_of_two_people_never_end_in_the_same_place() {
-    assert_no_complaints(|cluster, sheets| {
+    assert_no_complaints(Sampler::small, |cluster, sheets| {
         let is_request = |line: &&Line| {
             let is_arrow = matches!(line.kind, LineKind::Arrow | LineKind::FadedArrow);
-            is_arrow && cluster.nodes[line.nodes[0]].kind == NodeKind::Person
+            is_arrow && cluster.nodes[line.nodes[0]] == NodeKind::Person
         };
         let mut complaints = Vec::new();
         for sheet in sheets {

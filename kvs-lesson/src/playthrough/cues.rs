@@ -24,6 +24,8 @@ impl Playthrough {
         };
         StageOptions {
             is_locked: self.is_locked(),
+            run: self.part,
+            height_max: Some(self.scene.stage_height_max()),
             ..self.with_guidance(options, player)
         }
     }

@@ -7,16 +7,15 @@ use std::rc::Rc;
 
 use kvs_draw::figure;
 use kvs_draw::markup::escape;
-use kvs_draw::stage::{Interaction, Stage, StageOptions};
+use kvs_draw::stage::{Interaction, Places, Stage, StageOptions};
 use kvs_player::Player;
 use kvs_process::store::Figure;
-use kvs_sim::schedule::SceneButton;
 
-use super::html::{WIDE, div, image, image_for_taps, responsive, text};
+use super::html::{NARROW, WIDE, div, image, image_for_taps, responsive, text};
 use crate::author::SimulatedReader;
 use crate::emphasis::without_markup;
 use crate::playthrough::Pane;
-use crate::scene::{FreezeFrame, PictureSize, Scene, StillKind};
+use crate::scene::{FreezeFrame, Scene, StillKind};
 use crate::scene_words::SceneWords;
 use crate::workbench::lattice::LatticeView;
 use crate::workbench::{TaskReply, Workbench};
@@ -37,9 +36,26 @@ pub(super) fn render(scene: &Rc<Scene>) -> String {
         escape(&longest(&all)),
         div("kvs-prompt", &words.concat())
     );
-    let picture = div("kvs-picture", &first_picture(scene));
     let parts = parts(scene).join(" ");
-    format!(r#"<div class="kvs-cover" data-parts="{parts}">{head}{picture}</div>"#)
+    // A scene that can't begin has no picture. The author's checks report why.
+    let reader = SimulatedReader::new(scene.clone()).ok();
+    let places = Places::default();
+    let picture = div("kvs-picture", &first_picture(scene, reader.as_ref(), &places));
+    let heights = reader
+        .map(|reader| stage_heights(scene, &reader, &places))
+        .unwrap_or_default();
+    format!(r#"<div class="kvs-cover" data-parts="{parts}" style="{heights}">{head}{picture}</div>"#)
+}
+
+/// Tells the style sheet how much height the stage needs on a phone, and in a column of text.
+fn stage_heights(scene: &Scene, reader: &SimulatedReader, places: &Places) -> String {
+    let header = &scene.header;
+    if scene.puzzle.is_some() || header.lattice.is_some() || header.has_workbench() || header.hides_stage() {
+        return String::new();
+    }
+    let options = reader.playthrough().stage_options(&reader.player);
+    let height = |width: u32| Stage::within(places, &reader.player, &options, width.into(), 0.0).least_height();
+    format!("--narrow:{}px;--wide:{}px", height(NARROW), height(WIDE))
 }
 
 /// Returns the longest of a scene's words, with a line for each paragraph. The cover leaves room for them.
@@ -70,20 +86,19 @@ fn parts(scene: &Scene) -> Vec<&'static str> {
     if let Some(figure) = header.figure {
         parts.extend(["figure", figure.name()]);
     }
-    if !header.controls.is_empty() || !header.buttons.iter().all(SceneButton::is_single_request) {
+    if scene.has_controls() {
         parts.push("controls");
     }
     parts
 }
 
-/// Returns an empty string if the scene can't begin. The author's checks report why.
-fn first_picture(scene: &Rc<Scene>) -> String {
+fn first_picture(scene: &Scene, reader: Option<&SimulatedReader>, places: &Places) -> String {
     match &scene.header.lattice {
         Some(lattice) if lattice.opens_on_order => return responsive(&|width| draw_lattice(scene, width)),
         Some(_) => return lattice_lanes(scene),
         None => {}
     }
-    let Ok(reader) = SimulatedReader::new(scene.clone()) else {
+    let Some(reader) = reader else {
         return String::new();
     };
 
@@ -102,8 +117,7 @@ fn first_picture(scene: &Rc<Scene>) -> String {
             (Pane::Figure(figure), _) => draw_figure(figure, player, options, width),
             (_, Some(figure)) if scene.header.hides_stage() => draw_figure(figure, player, options, width),
             _ => {
-                let height = stage_height(scene.picture_size(), width);
-                let stage = Stage::new(player, &options, width.into(), height.into()).draw(&Interaction::default());
+                let stage = Stage::within(places, player, &options, width.into(), 0.0).draw(&Interaction::default());
                 if options.is_locked {
                     image(stage)
                 } else {
@@ -112,15 +126,6 @@ fn first_picture(scene: &Rc<Scene>) -> String {
             }
         }
     })
-}
-
-/// Returns about the height that the live stage has, because a stage that is scaled to it would look different.
-fn stage_height(size: PictureSize, width: u32) -> u32 {
-    match size {
-        PictureSize::Row if width == WIDE => 150,
-        PictureSize::Row | PictureSize::Lower | PictureSize::Low => 280,
-        PictureSize::Usual | PictureSize::Tall => HEIGHT,
-    }
 }
 
 fn draw_figure(figure: Figure, player: &Player, options: StageOptions, width: u32) -> String {

@@ -4,8 +4,7 @@ use super::html::{NARROW, div, image, responsive, text};
 use super::{BlockKind, cover};
 use crate::scene::{FIRST_PASSAGE, FreezeFrame, Passage, Scene, ScenePart, Still, StillKind};
 
-/// The height of a narrow stage in pixels, as in a live scene. Its clients stand below its servers.
-const NARROW_STAGE_HEIGHT: f64 = 350.0;
+const FIGURE_HEIGHT: f64 = Still::DEFAULT_HEIGHT as f64;
 
 pub(super) fn render(scene: &Scene, kind: BlockKind) -> String {
     if let Some(lattice) = &scene.header.lattice {
@@ -54,8 +53,7 @@ fn run(scene: &Scene, part: &ScenePart, kind: BlockKind) -> String {
         return wide_panel(&captions.join(" "), &ending, &once);
     }
 
-    let height_of = |picture| least_height(picture, NARROW);
-    let drawings = FreezeFrame::draw_passages(scene, part, &passages, &each_step, NARROW.into(), &height_of);
+    let drawings = FreezeFrame::draw_passages(scene, &passages, &each_step, NARROW.into(), FIGURE_HEIGHT);
     let mut steps = String::new();
     for (passage, drawings) in passages.iter().zip(drawings) {
         let images: String = drawings.into_iter().map(|drawing| image(drawing.root)).collect();
@@ -78,13 +76,6 @@ fn panel(caption: &str, pictures: &str) -> String {
 }
 
 fn draw(frame: &FreezeFrame<'_>, pictures: &[StillKind], width: u32) -> String {
-    let draw = |picture: &StillKind| frame.draw(*picture, width.into(), least_height(*picture, width));
+    let draw = |picture: &StillKind| frame.draw(*picture, width.into(), FIGURE_HEIGHT);
     pictures.iter().map(|picture| image(draw(picture).root)).collect()
-}
-
-fn least_height(picture: StillKind, width: u32) -> f64 {
-    match (picture, width) {
-        (StillKind::Stage, NARROW) => NARROW_STAGE_HEIGHT,
-        _ => Still::DEFAULT_HEIGHT.into(),
-    }
 }

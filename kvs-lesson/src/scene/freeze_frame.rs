@@ -4,25 +4,19 @@ use std::slice;
 
 use kvs_draw::board::Board;
 use kvs_draw::figure::{self, DisplayMode, Drawing, FigureNote, FigureOptions};
-use kvs_draw::sheet;
-use kvs_draw::stage::story::{self, Snapshot, Story};
-use kvs_draw::stage::{self, Interaction, Stage, StageOptions};
+use kvs_draw::stage::{Interaction, Places, Stage, StageOptions};
 use kvs_player::Player;
 use kvs_process::store::{Figure, Guarantee};
 use kvs_process::time::Time;
 use kvs_sim::Recording;
 
-use super::{CueEffect, FIRST_PASSAGE, Passage, Scene, ScenePart, StillKind};
+use super::{CueEffect, Passage, Scene, ScenePart, StillKind};
 use crate::puzzle::{Attempt, Turn};
-
-/// The height in pixels that a [crowded](stage::is_crowded) stage needs.
-const CROWDED_HEIGHT_MIN: f64 = 440.0;
 
 /// A run that is stopped at one moment.
 pub(crate) struct FreezeFrame<'a> {
     player: Player,
     options: StageOptions,
-    story: Story,
     /// Whether the stage is among the pictures.
     has_stage: bool,
     notes: Vec<FigureNote<'a>>,
@@ -41,7 +35,6 @@ impl<'a> FreezeFrame<'a> {
 
     fn of_player(player: Player, options: StageOptions) -> Self {
         Self {
-            story: Story::new(player.recording(), Time::ZERO),
             player,
             options,
             has_stage: false,
@@ -55,67 +48,36 @@ impl<'a> FreezeFrame<'a> {
     pub(crate) fn of_scene(scene: &Scene, part: &'a ScenePart, at: Time, pictures: &[StillKind]) -> Self {
         let begun = part.passages.partition_point(|passage| passage.from <= at).max(1);
         let passages = &part.passages[..begun];
-        let mut frame = Self::new(&passages[begun - 1].recording, at, StageOptions::default());
-        frame.story = story_of(part);
+        let frame = Self::new(&passages[begun - 1].recording, at, StageOptions::default());
         frame.in_scene(scene, passages, at, pictures)
     }
 
-    /// Draws the `pictures` at the end of each of `passages`, which begin with those of `part`. The stage has the same
-    /// places in all of them. `height_of` returns the least height of a picture.
+    /// Draws the `pictures` at the end of each of `passages`. The stage has the same places in all of them, and a
+    /// figure has at least this height.
     pub(crate) fn draw_passages(
         scene: &Scene,
-        part: &ScenePart,
         passages: &[&'a Passage],
         pictures: &[StillKind],
         width: f64,
-        height_of: &dyn Fn(StillKind) -> f64,
+        height: f64,
     ) -> Vec<Vec<Drawing>> {
-        let mut sheets = None;
-        if pictures.contains(&StillKind::Stage) {
-            let snapshots = Self::map_passages(scene, part, passages, pictures, Self::snapshot);
-            let snapshots: Option<Vec<Snapshot>> = snapshots.into_iter().collect();
-            sheets = snapshots.and_then(|snapshots| story::lay_out(&snapshots, width));
-        }
-        if let (Some(sheets), [StillKind::Stage]) = (&sheets, pictures) {
-            return sheets.iter().map(|stage| vec![sheet::draw(stage)]).collect();
-        }
-
-        let mut sheets = sheets.into_iter().flatten();
-        Self::map_passages(scene, part, passages, pictures, |frame| {
-            let stage = sheets.next();
-            let draw = |picture: &StillKind| match (picture, &stage) {
-                (StillKind::Stage, Some(stage)) => sheet::draw(stage),
-                _ => frame.draw_in_box(*picture, width, height_of(*picture)),
-            };
-            pictures.iter().map(draw).collect()
-        })
-    }
-
-    /// Stops the author's run at the end of each of `passages`, and gives each of these frames to `look_at`.
-    fn map_passages<T>(
-        scene: &Scene,
-        part: &ScenePart,
-        passages: &[&'a Passage],
-        pictures: &[StillKind],
-        mut look_at: impl FnMut(&Self) -> T,
-    ) -> Vec<T> {
-        let story = story_of(part);
-        let mut results = Vec::new();
+        let places = Places::default();
+        let mut drawings = Vec::new();
         let mut last_player = None;
         for &passage in passages {
-            let mut stopped = Self::at_end_of(passage, last_player);
-            stopped.story = story.clone();
+            let stopped = Self::at_end_of(passage, last_player);
             let frame = stopped.in_scene(scene, slice::from_ref(passage), passage.to, pictures);
-            results.push(look_at(&frame));
+            let draw = |picture: &StillKind| frame.draw_in(Some(&places), *picture, width, height);
+            drawings.push(pictures.iter().map(draw).collect());
             last_player = Some(frame.player);
         }
-        results
+        drawings
     }
 
     /// A passage that continues the run of `last_player` isn't played from the start again.
     fn at_end_of(passage: &Passage, last_player: Option<Player>) -> Self {
         let Passage { recording, to, .. } = passage;
-        match last_player.filter(|player| leads_to(player, recording)) {
+        match last_player.filter(|player| player.recording().leads_to(recording)) {
             Some(mut player) => {
                 player.continue_to(recording.clone(), *to);
                 Self::of_player(player, StageOptions::default())
@@ -128,6 +90,7 @@ impl<'a> FreezeFrame<'a> {
     fn in_scene(mut self, scene: &Scene, passages: &'a [Passage], at: Time, pictures: &[StillKind]) -> Self {
         let passage = &passages[passages.len() - 1];
         self.options = scene.stage_options(&self.player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
+        self.options.run = scene.part_of(passage);
         self.guarantees.clone_from(&scene.guarantees);
 
         // Figures show the notes only if there is no stage to show them.
@@ -143,38 +106,21 @@ impl<'a> FreezeFrame<'a> {
         self
     }
 
-    /// Draws a picture of this size in pixels. A figure with many rows, or a stage with many servers, is taller. The
-    /// stage of a small cluster is as high as its content.
+    /// Draws a picture of this size in pixels. A figure with many rows is taller, and the stage is as high as its
+    /// content.
     pub(crate) fn draw(&self, picture: StillKind, width: f64, height: f64) -> Drawing {
-        if picture == StillKind::Stage
-            && let Some(sheets) = story::lay_out(self.snapshot().as_slice(), width)
-        {
-            return sheet::draw(&sheets[0]);
+        self.draw_in(None, picture, width, height)
+    }
+
+    fn draw_in(&self, places: Option<&Places>, picture: StillKind, width: f64, height: f64) -> Drawing {
+        if let StillKind::Figure(figure) = picture {
+            return self.draw_figure(figure, width, height);
         }
-        self.draw_in_box(picture, width, height)
-    }
-
-    fn snapshot(&self) -> Option<Snapshot> {
-        Snapshot::take(&self.player, &self.options, &self.story)
-    }
-
-    fn draw_in_box(&self, picture: StillKind, width: f64, height: f64) -> Drawing {
-        match picture {
-            StillKind::Stage if stage::is_crowded(self.player.config()) => {
-                self.draw_stage(width, height.max(CROWDED_HEIGHT_MIN))
-            }
-            StillKind::Stage => self.draw_stage(width, height),
-            StillKind::Figure(figure) => self.draw_figure(figure, width, height),
-        }
-    }
-
-    fn draw_stage(&self, width: f64, height: f64) -> Drawing {
-        let without_controls = StageOptions {
-            buttons: Vec::new(),
-            is_locked: true,
-            ..self.options.clone()
+        let options = self.options.clone().for_paper();
+        let stage = match places {
+            Some(places) => Stage::within(places, &self.player, &options, width, 0.0),
+            None => Stage::new(&self.player, &options, width, 0.0),
         };
-        let stage = Stage::new(&self.player, &without_controls, width, height);
         Drawing {
             root: stage.draw(&Interaction::default()),
             height: stage.height(),
@@ -200,18 +146,6 @@ impl<'a> FreezeFrame<'a> {
         };
         figure::draw(figure, &self.player, &options)
     }
-}
-
-fn story_of(part: &ScenePart) -> Story {
-    Story::new(&part.last().recording, part.passages[FIRST_PASSAGE].from)
-}
-
-/// Whether `recording` is the run of `player`, at most with further inputs.
-fn leads_to(player: &Player, recording: &Recording) -> bool {
-    let played = player.recording();
-    played.config == recording.config
-        && played.seed == recording.seed
-        && recording.inputs().starts_with(played.inputs())
 }
 
 /// Returns the author's notes that have appeared by the time `at`.

@@ -13,9 +13,10 @@ mod still_kind;
 mod subject;
 
 use std::rc::Rc;
+use std::sync::Arc;
 
 use kvs_draw::figure::{self, Drawing};
-use kvs_draw::stage::{RequestButton, StageOptions};
+use kvs_draw::stage::{RequestButton, StageOptions, Story, StoryRun};
 use kvs_player::Player;
 use kvs_player::order::{self, OrderGame, OrderMove};
 use kvs_process::model::{KVSOperation, Key};
@@ -35,6 +36,7 @@ use self::subject::Subject;
 use crate::emphasis::without_markup;
 use crate::library::Library;
 use crate::puzzle::Puzzle;
+use crate::task::Solution;
 
 /// Everything about a scene that doesn't depend on the reader.
 #[derive(Debug, PartialEq)]
@@ -42,6 +44,8 @@ pub struct Scene {
     /// The title, the display options and the controls.
     pub header: SceneHeader,
     subject: Subject,
+    /// The runs and the notes, as the stage needs them.
+    story: Arc<Story>,
     /// The author's runs, of which there are one or two. The second shows a fix or an alternative ending.
     pub parts: Vec<ScenePart>,
     /// The initial state of each ordering game. In such a game, the reader puts the client operations of the first run
@@ -78,6 +82,7 @@ impl Scene {
         Ok(Self {
             header: schedule.header.clone(),
             subject: Subject::new(schedule, &parts),
+            story: Arc::new(story_of(&parts)),
             parts,
             games,
             puzzle,
@@ -119,11 +124,33 @@ impl Scene {
             shows_clocks: self.header.shows_clocks,
             cards: self.header.cards.clone(),
             key: self.subject.implied_key().cloned(),
-            key_count: self.subject.keys.as_ref().map(Vec::len),
+            words: self.header.words.clone(),
+            story: Some(self.story.clone()),
             idle_fields: self.subject.idle_fields.clone(),
             is_scene: true,
             ..StageOptions::default()
         }
+    }
+
+    /// Returns the index of the run that a passage belongs to.
+    fn part_of(&self, passage: &Passage) -> usize {
+        let has_it = |part: &ScenePart| part.passages.iter().any(|own| std::ptr::eq(own, passage));
+        self.parts.iter().position(has_it).unwrap_or(0)
+    }
+
+    /// Returns the height in pixels beyond which the live stage leaves out detail, so that its frame fits a phone.
+    pub(crate) fn stage_height_max(&self) -> u16 {
+        /// The room on a phone, and the height of a row of controls there.
+        const ROOM: u16 = 480;
+        const ROW: u16 = 46;
+        let header = &self.header;
+        let has_tabs = header.figure.is_some() || header.code.is_some() || header.listing.is_some();
+        ROOM - ROW * (u16::from(has_tabs) + u16::from(self.has_controls()))
+    }
+
+    /// Whether the frame has a row of settings or buttons below its picture.
+    pub(crate) fn has_controls(&self) -> bool {
+        !self.header.controls.is_empty() || !self.header.buttons.iter().all(SceneButton::is_single_request)
     }
 
     /// Returns the title as plain text, if the scene has one.
@@ -175,17 +202,15 @@ impl Scene {
         self.subject.keys.as_deref()
     }
 
-    /// Returns how much height the scene's pictures need.
+    /// Returns how much height the scene's pictures get, unless its stage needs more.
     pub fn picture_size(&self) -> PictureSize {
         let config = self.config();
         let has_requests = self.header.buttons.iter().any(SceneButton::is_single_request);
-        let is_one_row = config.servers == 1 && config.clients == 1 && self.header.buttons.len() <= 1;
         match self.header.figure {
             _ if self.header.code.is_some() => PictureSize::Tall,
-            None if is_one_row => PictureSize::Row,
-            None if config.servers > 2 => PictureSize::Usual,
+            None => PictureSize::Content,
             Some(figure) if figure != Figure::Time || config.servers > 1 => PictureSize::Tall,
-            _ if has_requests || config.servers > 1 => PictureSize::Low,
+            _ if has_requests => PictureSize::Low,
             _ => PictureSize::Lower,
         }
     }
@@ -195,16 +220,33 @@ impl Scene {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, strum::IntoStaticStr)]
 #[strum(serialize_all = "lowercase")]
 pub enum PictureSize {
-    /// One person and one server.
-    Row,
-    /// One server, and people without buttons.
+    /// Only a stage, which is as high as its content.
+    Content,
+    /// The timeline of one server, and of people without buttons.
     Lower,
-    /// One or two servers.
+    /// The same with buttons.
     Low,
-    /// A stage with more servers.
-    Usual,
-    /// A figure or code.
+    /// Any other figure, or code.
     Tall,
+}
+
+fn story_of(parts: &[ScenePart]) -> Story {
+    let mut story = Story::default();
+    for part in parts {
+        let stops = part
+            .passages
+            .iter()
+            .map(|passage| (passage.to, passage.recording.clone()));
+        story.runs.push(StoryRun::new(stops.collect()));
+        story.solutions.extend(part.solution.iter().flat_map(Solution::inputs));
+        for Passage { cues, .. } in &part.passages {
+            story
+                .notes
+                .extend((1..=cues.len()).map(|count| latest_notes(&mut cues[..count].iter())));
+        }
+    }
+    story.notes.dedup();
+    story
 }
 
 /// Returns the buttons that send a single request. Only these are drawn on the stage.

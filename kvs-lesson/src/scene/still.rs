@@ -42,8 +42,7 @@ pub struct Still<'a> {
     pub pictures: &'a [StillKind],
     /// The width of the file, in pixels.
     pub width: f64,
-    /// The height of each picture, in pixels. A figure with many rows, or a stage with many servers, can be taller. The
-    /// stage of a small cluster is as high as its content.
+    /// The height of each figure, in pixels. One with many rows can be taller. The stage is as high as its content.
     pub height: f64,
 }
 
@@ -91,8 +90,8 @@ impl<'a> Still<'a> {
         let needs_strip = passages.len() > 1 && !shows_history && scene.puzzle.is_none();
 
         match moments {
-            Moments::Steps => return self.draw_strip(scene, part, &passages),
-            Moments::Story if needs_strip => return self.draw_strip(scene, part, &passages),
+            Moments::Steps => return self.draw_strip(scene, &passages),
+            Moments::Story if needs_strip => return self.draw_strip(scene, &passages),
             Moments::End | Moments::Story => {
                 self.add_moment(&mut panel, scene, part, part.last().to);
                 if is_first_part && let Some(game) = scene.solved_game(self.width) {
@@ -105,7 +104,7 @@ impl<'a> Still<'a> {
     }
 
     /// Draws a captioned panel for the end of each passage.
-    fn draw_strip(&self, scene: &Scene, part: &ScenePart, passages: &[&Passage]) -> String {
+    fn draw_strip(&self, scene: &Scene, passages: &[&Passage]) -> String {
         let columns = floor_to_usize((self.width + GAP) / (PANEL_WIDTH_MIN + GAP)).clamp(1, passages.len());
         let width = (self.width + GAP) / columns as f64 - GAP;
 
@@ -121,7 +120,7 @@ impl<'a> Still<'a> {
             }
         }
 
-        let moments = FreezeFrame::draw_passages(scene, part, passages, self.pictures, width, &|_| self.height);
+        let moments = FreezeFrame::draw_passages(scene, passages, self.pictures, width, self.height);
         for (panel, drawings) in panels.iter_mut().zip(moments) {
             // A screen reader gets only the captions. Describing every picture would take too long to listen to.
             panel.is_described = !panel.description.is_empty();

@@ -26,6 +26,13 @@ pub(super) fn position_in(element: &Element, event: &MouseEvent) -> Option<Point
     })
 }
 
+/// Like [`position_in`], for the picture in a canvas. A tall one scrolls.
+pub(super) fn position_in_picture(canvas: &Element, event: &MouseEvent) -> Option<Point> {
+    let mut position = position_in(canvas, event)?;
+    position.y += f64::from(canvas.scroll_top());
+    Some(position)
+}
+
 /// Returns the `left` and `top` that put a native popover at the lower left corner of its button.
 pub(super) fn popover_position_below(button: &Element) -> Point {
     // A popover is in the top layer, where it escapes the transforms around it, but not the zoom.

@@ -102,12 +102,12 @@ fn a_leader_of_seven_shows_its_tally_on_a_phone() {
     let mut user = User::with_size("raft?replicas=7", PHONE);
     user.click(StagePart::Button(0));
 
-    let mut seats_max = 0;
+    let mut has_tally = false;
     while user.page.run.player.round().is_some() {
         user.page.apply(Command::Play);
         let _changes = user.page.run.advance(100.0, || true).unwrap();
-        seats_max = seats_max.max(find(&user.picture(), "circle", "tally").len());
+        has_tally |= texts(&user.picture(), "server leads").contains(&"1 of 4".into());
     }
 
-    assert_eq!(seats_max, 4);
+    assert!(has_tally);
 }

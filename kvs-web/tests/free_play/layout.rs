@@ -29,6 +29,8 @@ const LARGER_STORES: [&str; 4] = [
 ];
 
 const STEPS: u32 = 60;
+/// How often in those steps the cards may need more room than the stage had kept.
+const GROWTHS_MAX: usize = 3;
 const BUTTONS: u32 = 4;
 /// How far from a server the user draws a wall, which partitions the network.
 const WALL_DISTANCE: f64 = 9.0;
@@ -70,7 +72,7 @@ fn server_positions(picture: &Element) -> Vec<Point> {
 }
 
 #[test]
-fn random_play_never_obscures_a_text_or_moves_a_server() {
+fn random_play_never_obscures_a_text_and_rarely_outgrows_the_places() {
     let built_in = library().catalog().stores().iter().map(|store| store.name);
     let stores = built_in.chain(LARGER_STORES);
     let cases = stores.flat_map(|store| [PHONE, LAPTOP, DESKTOP].map(|size| (store, size)));
@@ -78,18 +80,17 @@ fn random_play_never_obscures_a_text_or_moves_a_server() {
     for (seed, (store, size)) in (0..).zip(cases) {
         let mut random = Stream::new(seed, StreamPurpose::Workload);
         let mut user = User::with_size(store, size);
-        let initial_positions = server_positions(&user.picture());
+        let mut positions = vec![server_positions(&user.picture())];
 
         for step in 0..STEPS {
             take_random_step(&mut user, &mut random);
 
-            let obscured = misfits_in(&user.picture());
+            let picture = user.picture();
+            positions.push(server_positions(&picture));
+            let obscured = misfits_in(&picture);
             assert!(obscured.is_empty(), "{store} at {size:?}, step {step}: {obscured:?}");
         }
-        assert_eq!(
-            server_positions(&user.picture()),
-            initial_positions,
-            "{store} at {size:?}"
-        );
+        positions.dedup();
+        assert!(positions.len() <= 1 + GROWTHS_MAX, "{store} at {size:?}: {positions:?}");
     }
 }

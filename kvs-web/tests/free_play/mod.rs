@@ -8,7 +8,7 @@ mod stage;
 mod time_bar;
 
 use kvs_draw::markup::Element;
-use kvs_draw::stage::{Intent, Interaction, Point, Stage, StagePart};
+use kvs_draw::stage::{Intent, Interaction, Places, Point, Stage, StagePart};
 use kvs_player::Command;
 use kvs_sim::{Fate, Input};
 
@@ -32,6 +32,7 @@ const LAPTOP: Size = Size {
 struct User {
     page: Page,
     size: Size,
+    places: Places,
     interaction: Interaction,
 }
 
@@ -47,13 +48,21 @@ impl User {
         Self {
             page,
             size,
+            places: Places::default(),
             interaction: Interaction::default(),
         }
     }
 
     fn picture(&self) -> Element {
         let run = &self.page.run;
-        Stage::new(&run.player, &run.stage_options(), self.size.width, self.size.height).draw(&self.interaction)
+        Stage::within(
+            &self.places,
+            &run.player,
+            &run.stage_options(),
+            self.size.width,
+            self.size.height,
+        )
+        .draw(&self.interaction)
     }
 
     fn click(&mut self, part: StagePart) {
@@ -62,7 +71,13 @@ impl User {
 
     fn drag(&mut self, part: StagePart, points: &[Point]) {
         let options = self.page.run.stage_options();
-        let stage = Stage::new(&self.page.run.player, &options, self.size.width, self.size.height);
+        let stage = Stage::within(
+            &self.places,
+            &self.page.run.player,
+            &options,
+            self.size.width,
+            self.size.height,
+        );
         // The points are in the picture's coordinates, which a large stage magnifies.
         let picture = stage.draw(&self.interaction);
         // A view box is `x y width height`.

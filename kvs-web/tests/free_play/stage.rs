@@ -7,18 +7,18 @@ use kvs_sim::Fate;
 
 use super::User;
 use crate::page::{ALICE_PUTS, Page};
-use crate::picture::texts;
+use crate::picture::assert_shows;
 
 #[test]
 fn dropping_a_message_that_has_arrived_undoes_its_write() {
     let mut user = User::new("local");
     user.click(StagePart::Button(ALICE_PUTS));
     user.press_next();
-    assert_eq!(texts(&user.picture(), "Berlin values"), ["cart = tea"]);
+    assert_shows(&user.picture(), "Berlin", "cart = tea");
 
     user.set_fate_of_current_message(Fate::Drop);
 
-    assert_eq!(texts(&user.picture(), "Berlin values"), ["cart = eggs"]);
+    assert_shows(&user.picture(), "Berlin", "cart = eggs");
 }
 
 #[test]
@@ -41,7 +41,5 @@ fn a_client_who_is_added_later_is_on_one_side_of_the_partition() {
 fn a_store_with_several_keys_shows_each_value_with_its_key() {
     let user = User::new("sharded");
 
-    let values = texts(&user.picture(), "Lima values");
-
-    assert!(values.contains(&"cart = eggs".into()), "{values:?}");
+    assert_shows(&user.picture(), "Lima", "cart = eggs");
 }

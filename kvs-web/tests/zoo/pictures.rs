@@ -123,7 +123,7 @@ fn a_message_that_brings_a_replica_a_new_value_is_labeled() {
 
     assert_eq!(pictures.len(), 3, "each replica gets the value that it lacks");
     for picture in pictures {
-        assert!(picture.contains("pill solid"), "{picture}");
+        assert!(picture.contains("pill s-flying-pill"), "{picture}");
     }
 }
 

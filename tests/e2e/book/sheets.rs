@@ -1,4 +1,4 @@
-//! A browser confirms that the texts of the book's printed stages fit, with the real geometry of its fonts.
+//! A browser confirms that the texts of the stages in the book's posters fit, with the real geometry of its fonts.
 
 use serde_json::json;
 
@@ -12,11 +12,13 @@ const FIND_FLAWS: &str = "
     poster.innerHTML = sheets.join('');
     const shared = (a, b, start, size) =>
         Math.min(a[start] + a[size], b[start] + b[size]) - Math.max(a[start], b[start]);
+    const boxOf = (element) => element.getBoundingClientRect();
     const flaws = [];
     for (const sheet of poster.children) {
-        const texts = [...sheet.querySelectorAll('text')].map((text) => ({ text, box: text.getBBox() }));
+        sheet.style.width = sheet.viewBox.baseVal.width + 'px';
+        const texts = [...sheet.querySelectorAll('text')].map((text) => ({ text, box: boxOf(text) }));
         for (const [index, { text, box }] of texts.entries()) {
-            const panel = text.parentNode === sheet ? sheet.viewBox.baseVal : text.parentNode.firstChild.getBBox();
+            const panel = boxOf(text.parentNode.querySelector(':scope > .body') ?? sheet);
             const isInside = shared(box, panel, 'x', 'width') > box.width - 0.5
                 && shared(box, panel, 'y', 'height') > box.height - 0.5;
             const overlaps = texts.slice(0, index).some((other) =>
@@ -31,9 +33,9 @@ const FIND_FLAWS: &str = "
 fn no_text_of_a_printed_stage_is_small_or_leaves_its_place() {
     let mut sheets = Vec::new();
     for chapter in chapters() {
-        for rest in html(&chapter).split(r#"<svg class="sheet""#).skip(1) {
+        for rest in html(&chapter).split(r#"<svg class="cluster"#).skip(1) {
             let (inner, _) = rest.split_once("</svg>").expect("the end of the picture");
-            sheets.push(format!(r#"<svg class="sheet"{inner}</svg>"#));
+            sheets.push(format!(r#"<svg class="cluster{inner}</svg>"#));
         }
     }
     assert!(sheets.len() > 100, "the book has only {} sheets", sheets.len());

@@ -127,7 +127,7 @@ pub(crate) fn words_in(svg: &str) -> String {
     // A text may consist of several spans, so this drops all tags within it.
     let words_of = |text: &str| text.split('<').filter_map(|tag| Some(tag.split_once('>')?.1)).collect::<String>();
     let texts = svg.split("<text").skip(1).filter_map(|rest| rest.split("</text>").next());
-    texts.map(words_of).collect::<Vec<_>>().join(" ")
+    texts.map(|text| words_of(text).trim_end().to_owned()).collect::<Vec<_>>().join(" ")
 }
 
 /// Returns the scenes of the same chapter that switch something off, unless they say that they are no attack.

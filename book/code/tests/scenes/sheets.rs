@@ -1,52 +1,69 @@
-//! On paper, the stage of a small cluster has no flaw, and all of the author's words.
+//! The stage of each scene has no flaw, and all of the author's words. Nothing on it moves.
 
-use kvs_draw::stage::story::{Snapshot, Story, lay_out};
-use kvs_lesson::scene::{CueEffect, Moments, Scene, ScenePart, Still, StillKind};
-use kvs_player::Player;
-use kvs_process::time::Span;
+use kvs_draw::Selection;
+use kvs_draw::stage::{Places, Stage};
+use kvs_lesson::author::SimulatedReader;
+use kvs_lesson::playthrough::{PassageState, SceneAction};
+use kvs_lesson::scene::{CueEffect, Moments, Still, StillKind};
 
-use super::{is_whole_book, parse_scene, scenes, words_in};
+use super::{parse_scene, scenes, words_in};
 use crate::sweep::sweep;
 
 const WIDTHS: [f64; 5] = [320.0, 360.0, 480.0, 720.0, 1_000.0];
+/// While a passage plays, the reader looks this often, and this many times. Then she skips to its end.
+const LOOK_MS: u32 = 700;
+const LOOKS_MAX: usize = 8;
+const STOPS_MAX: usize = 40;
 
-/// Returns the snapshots in the middle and at the end of each passage, or `None` if the stage is drawn another way.
-fn snapshots_of(scene: &Scene, part: &ScenePart) -> Option<Vec<Snapshot>> {
-    let story = Story::new(&part.last().recording, part.passages[0].to);
-    let mut snapshots = Vec::new();
-    for passage in &part.passages[1..] {
-        let middle = passage.from + Span::from_us(passage.to.since(passage.from).as_us() / 2);
-        for at in [middle, passage.to] {
-            let mut player = Player::at(passage.recording.clone(), at);
-            player.finish_seek();
-            let options = scene.stage_options(&player, &mut passage.cues.iter().filter(|cue| cue.at <= at));
-            snapshots.push(Snapshot::take(&player, &options, &story)?);
-        }
+/// Plays a scene with the author's solutions, and calls `look` at each stop and at some moments between them.
+fn watch(text: &str, look: &mut dyn FnMut(&SimulatedReader)) {
+    let scene = parse_scene(text);
+    if scene.header.lattice.is_some() || scene.header.hides_stage() || scene.puzzle.is_some() {
+        return;
     }
-    Some(snapshots)
+    let mut reader = SimulatedReader::new(scene.into()).unwrap();
+    for _ in 0..STOPS_MAX {
+        for _ in 0..LOOKS_MAX {
+            look(&reader);
+            if reader.playthrough().state() != PassageState::Playing {
+                break;
+            }
+            reader.wait(LOOK_MS).unwrap();
+        }
+        let action = match reader.playthrough().state() {
+            PassageState::End if !reader.playthrough().has_next() => return,
+            PassageState::Asking => SceneAction::Answer(0),
+            PassageState::ReadersTurn if reader.playthrough().success().is_none() => SceneAction::ShowMe,
+            _ => SceneAction::Next,
+        };
+        reader.perform(action).unwrap();
+    }
 }
 
 #[test]
-fn no_stop_of_a_scene_has_a_flaw_at_any_width() {
-    let mut covered = 0;
-
+fn no_stop_of_a_scene_has_a_flaw_or_moves_a_card_at_any_width() {
     sweep(scenes(), |_, text| {
-        let scene = parse_scene(&text);
-        if scene.header.lattice.is_some() {
-            return;
-        }
-        for snapshots in scene.parts.iter().filter_map(|part| snapshots_of(&scene, part)) {
-            for width in WIDTHS {
-                let Some(sheets) = lay_out(&snapshots, width) else { continue };
-                covered += 1;
-                for (stop, sheet) in sheets.iter().enumerate() {
-                    assert_eq!(sheet.flaws(), [], "stop {stop} at {width} px");
-                }
-            }
-        }
-    });
+        let mut stages: [(Places, Option<_>); 5] = Default::default();
 
-    assert!(!is_whole_book() || covered > 400, "only {covered} strips are laid out as sheets");
+        watch(&text, &mut |reader| {
+            let player = &reader.player;
+            let options = reader.playthrough().stage_options(player);
+            for (width, (places, first)) in WIDTHS.into_iter().zip(&mut stages) {
+                let stage = Stage::within(places, player, &options, width, 0.0);
+                let case = format!("{} at {width} px", player.now());
+                let mut sheet = stage.sheet();
+                sheet.required.extend(options.notes.iter().map(|(_, note)| note.clone()));
+                sheet.required.extend(options.buttons.iter().filter_map(|button| button.label.clone()));
+                assert_eq!(sheet.flaws(), [], "{case}");
+
+                // A second run may have other servers.
+                let places: Vec<_> = player.world().node_ids().map(|id| stage.place_of(Selection::Node(id))).collect();
+                first.take_if(|(_, known): &mut (f64, Vec<_>)| known.len() != places.len());
+                let (height, known) = first.get_or_insert_with(|| (stage.height(), places.clone()));
+                assert!(*known == places, "{case}: a card has moved, from {height} to {} px", stage.height());
+            }
+        });
+    });
 }
 
 #[test]

@@ -4,6 +4,7 @@
 //! and links that are not involved.
 
 use kvs_explain::anomaly::{Hop, HopRole};
+use kvs_layout::PanelKind;
 use kvs_process::process::NodeId;
 use serde::{Deserialize, Serialize};
 
@@ -11,9 +12,7 @@ use super::labels::{Labels, Reach};
 use super::layout::Layout;
 use super::shapes::{arrow, crossed_arrow};
 use super::style::{Class, Styled};
-use super::token::Token;
 use super::walls::Walls;
-use crate::colors::MUTED_HUE;
 use crate::markup::Element;
 
 /// The messages that explain an anomaly.
@@ -45,10 +44,10 @@ impl AnomalyHighlight {
             .any(|hop| (hop.from, hop.to) == (a, b) || (hop.from, hop.to) == (b, a))
     }
 
-    pub(super) fn draw(&self, layout: &Layout, walls: &Walls, labels: &mut Labels) -> Vec<Element> {
+    pub(super) fn draw(&self, layout: &Layout, walls: &Walls, labels: &mut Labels<'_>) -> Vec<Element> {
         let mut arrows = Vec::new();
         for (index, hop) in self.legs.iter().enumerate() {
-            let Some(route) = layout.right_lane(hop.from, hop.to) else {
+            let Some(route) = layout.route(hop.from, hop.to) else {
                 continue;
             };
             let end = match hop.role {
@@ -62,8 +61,12 @@ impl AnomalyHighlight {
                 HopRole::Missing => crossed_arrow(&points).class(Class::Missing),
             };
             arrows.push(arrow.class(Class::Leg));
-            let number = Token::solid((index + 1).to_string(), MUTED_HUE);
-            labels.add(&number, route.at(0.35 * end), Reach::Far);
+            labels.add(
+                &(index + 1).to_string(),
+                PanelKind::FlyingPill,
+                route.at(0.35 * end),
+                Reach::Far,
+            );
         }
         arrows
     }

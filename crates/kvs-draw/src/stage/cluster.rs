@@ -2,10 +2,12 @@
 
 use std::rc::Rc;
 
+use kvs_layout::cluster::Moment;
 use kvs_player::Player;
 
 use super::layout::Layout;
 use super::options::StageOptions;
+use super::places::Places;
 use super::view::ClusterView;
 use crate::Selection;
 use crate::geometry::{Area, Point};
@@ -13,39 +15,57 @@ use crate::geometry::{Area, Point};
 /// The room that a menu leaves free around the middle of a link, for a message.
 const MESSAGE_WIDTH: f64 = 120.0;
 
-/// The current moment of a run, laid out in a rectangle.
+/// The current moment of a run, laid out at some width.
 pub struct Stage<'a> {
     pub(super) view: ClusterView<'a>,
     pub(super) layout: Rc<Layout>,
+    /// What the cards and the links show.
+    pub(super) moment: Rc<Moment>,
+    /// The height of the room that the stage was asked to fill, in pixels.
+    pub(super) room_height: f64,
 }
 
-/// The places of a stage's nodes, which an animation keeps for as long as it keeps their cards.
-pub struct Placement(Rc<Layout>);
-
 impl<'a> Stage<'a> {
-    /// Lays out the player's current moment in an area of `width` by `height` pixels.
+    /// Lays out the player's current moment on its own. The stage is `width` pixels wide. It fills `height`, and is
+    /// higher if its content needs that.
     pub fn new(player: &'a Player, options: &'a StageOptions, width: f64, height: f64) -> Self {
-        let view = ClusterView::new(player, options);
-        let layout = Rc::new(Layout::new(&view, width, height));
-        Self { view, layout }
+        Self::within(&Places::without_forecast(), player, options, width, height)
     }
 
-    /// Like [`new`](Self::new), but leaves the nodes where an earlier stage of the same run had them.
-    pub fn with_placement(player: &'a Player, options: &'a StageOptions, placement: &Placement) -> Self {
+    /// Like [`new`](Self::new), but with room for the moments to come. Each later stage that is given the same `places`
+    /// leaves everything where it is, unless its moment has outgrown them.
+    pub fn within(places: &Places, player: &'a Player, options: &'a StageOptions, width: f64, height: f64) -> Self {
+        let view = ClusterView::new(player, options);
+        let (layout, moment) = places.fit(&view, width, height);
         Self {
-            view: ClusterView::new(player, options),
-            layout: placement.0.clone(),
+            view,
+            layout,
+            moment,
+            room_height: height,
         }
     }
 
-    /// Returns the places of the nodes, for [`with_placement`](Self::with_placement).
-    pub fn placement(&self) -> Placement {
-        Placement(self.layout.clone())
+    /// Returns the last stage [`within`](Self::within) these places, with its cards as they were. That is much quicker,
+    /// and enough for gestures and for moving messages.
+    pub fn resume(places: &Places, player: &'a Player, options: &'a StageOptions) -> Option<Self> {
+        let view = ClusterView::new(player, options);
+        let (layout, moment) = places.last(&view)?;
+        Some(Self {
+            room_height: layout.places.size().height * layout.zoom,
+            view,
+            layout,
+            moment,
+        })
     }
 
     /// Returns the height of the stage in pixels.
     pub fn height(&self) -> f64 {
-        self.layout.whole.height() * self.layout.zoom
+        self.layout.places.size().height * self.layout.zoom
+    }
+
+    /// Returns the height in pixels that the stage needs with its smallest type.
+    pub fn least_height(&self) -> f64 {
+        self.layout.least_height
     }
 
     /// Returns the center of the selected part and half its width, or `None` if it isn't on the stage.

@@ -11,23 +11,26 @@
 //!
 //! One function decides what a drag means, both for its preview and on its release, so the two can't disagree.
 
+use kvs_layout::{Block, Icon, PanelKind};
 use kvs_process::process::NodeId;
 use kvs_process::store::{ClusterConfig, Role};
 use kvs_sim::{Input, Links};
 
+use super::clock::Clock;
 use super::cluster::Stage;
-use super::labels::{Labels, Reach};
+use super::cuts::Cuts;
+use super::labels::{WIDTH_MAX, area_of};
+use super::layout::Layout;
+use super::links;
 use super::part::{Intent, StagePart};
-use super::servers::Clock;
 use super::shapes::{path, polyline};
-use super::style::{Class, Styled};
-use super::token::Token;
-use super::walls::{Cuts, Region, Sketch, Stroke, nodes_in, partition, regions_of_wall};
-use super::{links, people};
+use super::style::Class;
+use super::walls::{Region, Sketch, Stroke, nodes_in, partition, regions_of_wall};
 use crate::Selection;
 use crate::colors::MUTED_HUE;
 use crate::geometry::{Point, point};
 use crate::markup::Element;
+use crate::sheet::paint_item;
 
 /// A pressed pointer that moves farther than this is dragging, not clicking.
 const DRAG_LENGTH_MIN: f64 = 12.0;
@@ -41,6 +44,8 @@ const DROP_MARGIN: f64 = 14.0;
 const NAMED_MAX: usize = 3;
 /// The words of a preview go above the pointer, where a finger doesn't cover them.
 const WORDS_OFFSET: Point = point(0.0, -40.0);
+/// The size of the icon of a person who is being dragged.
+const PERSON_SIDE: f64 = 36.0;
 
 /// The gesture in progress, and the shapes of the walls that the reader has drawn. Positions are in pixels.
 #[derive(Clone, Debug, Default)]
@@ -65,7 +70,7 @@ impl Gestures {
         drag.stroke.extend_to(at);
 
         let StagePart::Clock(node) = drag.part else { return None };
-        let offset_us = Clock::on(stage.layout.area_of(node)?).offset_us_toward(at);
+        let offset_us = Clock::on(stage, node)?.offset_us_toward(at);
         let is_new = drag.has_moved() && offset_us != stage.view.world.clock_offset_us(node);
         is_new.then(|| Intent::Apply(vec![Input::Clock { node, offset_us }]))
     }
@@ -209,15 +214,11 @@ impl Drag {
     fn move_person(&self, stage: &Stage<'_>, client: NodeId, preview: &mut Preview) {
         let view = &stage.view;
         let name = view.name(client);
-        preview
-            .shapes
-            .push(people::icon(self.stroke.end(), 0.8).hue(view.hue_of(client)));
+        let icon = Block::icon(Icon::Person, view.hue_of(client), PERSON_SIDE).around(self.stroke.end().into());
+        preview.shapes.extend(icon.iter().map(paint_item));
 
-        let is_at_seat = stage
-            .layout
-            .seats
-            .iter()
-            .any(|seat| seat.client == client && seat.card.shrunk(-DROP_MARGIN).contains(self.stroke.end()));
+        let seat = stage.layout.area_of(client);
+        let is_at_seat = seat.is_some_and(|seat| seat.shrunk(-DROP_MARGIN).contains(self.stroke.end()));
         match self.target(stage) {
             _ if view.options.servers_of(client).next().is_some() => {
                 preview.refuse(format!("{name} can't move in this scene."));
@@ -238,7 +239,7 @@ impl Drag {
     }
 
     fn cut(&self, stage: &Stage<'_>, preview: &mut Preview) {
-        let Stage { view, layout } = stage;
+        let Stage { view, layout, .. } = stage;
         preview.shapes.push(path(Class::Bar, &polyline(self.stroke.points())));
         if let Some((one, other)) = self.slashed_link(stage) {
             preview.words = format!("Cuts the link between {}", view.list(&[one, other]));
@@ -249,7 +250,7 @@ impl Drag {
             return;
         }
 
-        let region = self.stroke.region(layout.whole, &layout.areas_of(&view.nodes()));
+        let region = self.stroke.region(layout.whole(), &layout.areas_of(&view.nodes()));
         let Some(sketch) = Sketch::new(stage, region) else {
             return preview.refuse("A wall needs someone on each side.".into());
         };
@@ -263,7 +264,7 @@ impl Drag {
         if self.stroke.length() > SLASH_LENGTH_MAX {
             return None;
         }
-        let mut crossed = links::usual(&stage.view, &stage.layout);
+        let mut crossed = links::shown(&stage.layout, &stage.moment);
         crossed.retain(|(one, other)| {
             stage
                 .layout
@@ -311,7 +312,7 @@ impl Preview {
         }
 
         let first_area = preview.nodes.first().and_then(|node| stage.layout.area_of(*node));
-        preview.pointer = first_area.unwrap_or(stage.layout.whole).middle();
+        preview.pointer = first_area.unwrap_or(stage.layout.whole()).middle();
         preview
     }
 
@@ -340,14 +341,19 @@ impl Preview {
         &self.nodes
     }
 
-    pub(super) fn draw(&self, labels: &mut Labels) -> Vec<Element> {
+    /// Draws the shapes and the words. They are gone in a moment, so they may cover anything.
+    pub(super) fn draw(&self, layout: &Layout) -> Vec<Element> {
+        let mut elements = self.shapes.clone();
         if !self.words.is_empty() {
-            labels.add(
-                &Token::solid(self.words.clone(), MUTED_HUE),
-                self.pointer + WORDS_OFFSET,
-                Reach::Far,
-            );
+            let words = layout
+                .places
+                .pill(&self.words, PanelKind::FlyingPill, MUTED_HUE, WIDTH_MAX);
+            let wanted = area_of(&words, self.pointer + WORDS_OFFSET);
+            let middle = layout
+                .whole()
+                .keep_inside(wanted.middle(), wanted.width(), wanted.height());
+            elements.extend(words.around(middle.into()).iter().map(paint_item));
         }
-        self.shapes.clone()
+        elements
     }
 }

@@ -7,7 +7,7 @@ use kvs_process::time::Span;
 use kvs_sim::world::MessageStatus;
 use kvs_sim::{Fate, Input, Links};
 
-use super::walls::Cuts;
+use super::cuts::Cuts;
 use crate::{Selection, disk_view};
 
 /// The delay that "Slow down" gives a server.

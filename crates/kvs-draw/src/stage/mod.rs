@@ -1,15 +1,9 @@
 //! The stage: the main picture of a run, with its servers, its clients (drawn as people), and their messages.
 //!
-//! A [`Stage`] is a moment of a run with its `Layout`, which knows where the nodes stand and where messages travel.
-//! [`Gestures`] turns what a pointer does there into inputs for the run. `picture` puts the layers together, and each
-//! layer has a module that draws it from a `Frame`: `ground`, `walls`, `links`, `servers`, `people` and `messages`.
-//!
-//! Rectangles are stored, and pills move. A card's text stays inside its card, and a pill stays on its route, which
-//! passes behind no card. The few other texts, such as an author's notes, get their places from `Labels`.
-//!
-//! A still picture of a small cluster is instead selected by [`story`], and laid out by `kvs_layout`.
-//!
-//! Figures borrow two of its *pieces*, so that all pictures look alike: the `ServerCard` and the `Token`.
+//! A picture takes three steps. `story` selects what to say, without any pixels. `kvs_layout` gives all of that a
+//! place, in the `arrangement` that suits the store and the room, and [`Places`] keeps it from one moment to the next.
+//! `picture` then paints the layers of a [`Stage`], and adds what moves or takes clicks: `cards`, `links`, `walls` and
+//! `messages`. [`Gestures`] turns what a pointer does there into inputs for the run.
 //!
 //! The stage works for any protocol. It draws what it finds in each server's
 //! [`ServerStatus`](kvs_process::status::ServerStatus), waits and values, and in the labels of messages.
@@ -18,51 +12,63 @@
 //! and more on a large one, so that type grows with the screen.
 
 mod anomaly;
+mod arrangement;
+mod cards;
+mod clock;
 mod cluster;
+mod cuts;
+mod detail;
+mod dots;
 mod frame;
 mod gestures;
-mod ground;
 mod labels;
 mod layout;
 mod links;
 pub mod menu;
+mod message_words;
 mod messages;
 mod offers;
 mod options;
 mod part;
-mod people;
+mod patterns;
 mod picture;
+mod pieces;
+mod places;
+mod plot;
 mod quorums;
+mod route;
 mod rumor;
 mod servers;
 mod shapes;
-mod speech;
-pub mod story;
+mod story;
 mod style;
 mod timeouts;
-mod token;
+mod topology;
 mod view;
 mod walls;
 
 use kvs_player::Player;
-use kvs_process::store::ClusterConfig;
+use kvs_process::process::NodeId;
 
 pub use self::anomaly::AnomalyHighlight;
-pub use self::cluster::{Placement, Stage};
+pub use self::cluster::Stage;
+pub use self::cuts::Cuts;
 pub use self::gestures::{Gestures, takes_requests};
 pub use self::options::{RequestButton, StageOptions};
 pub use self::part::{Intent, StagePart};
 pub use self::picture::Interaction;
-pub(crate) use self::servers::ServerCard;
-pub use self::speech::words_of_client;
-pub(crate) use self::token::Token;
+pub(crate) use self::pieces::{ServerCard, Token};
+pub use self::places::Places;
+pub use self::plot::{Story, StoryRun};
+use self::story::Speech;
+use self::view::ClusterView;
 pub(crate) use self::view::entry_words;
-pub use self::walls::Cuts;
 pub use crate::geometry::Point;
 
-/// Whether a store has so many servers that a narrow stage needs extra height to show their data.
-pub fn is_crowded(config: &ClusterConfig) -> bool {
-    config.servers > 6
+/// Returns the words on a client's card in one line: her latest request with its result, or a notification.
+pub fn words_of_client(player: &Player, options: &StageOptions, client: NodeId) -> Option<String> {
+    let speech = Speech::of(&ClusterView::new(player, options), client);
+    (!speech.is_empty()).then(|| speech.to_string())
 }
 
 /// Returns the stage as SVG text without styles.

@@ -6,17 +6,7 @@
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
 
-use super::shapes::{hit_rect, rect, text, text_width};
-use super::style::{Class, Styled};
 use super::view::ClusterView;
-use crate::geometry::{Area, Point};
-use crate::markup::Element;
-
-pub(super) const BUTTON_HEIGHT: f64 = 21.0;
-const FONT_SIZE: f64 = 13.0;
-/// The room on each side of a button's text.
-const PADDING: f64 = 8.0;
-const HIT_MARGIN: f64 = 5.0;
 
 impl ClusterView<'_> {
     pub(super) fn offers_crashes(&self) -> bool {
@@ -46,17 +36,4 @@ fn links_cut_by(input: &Input) -> Vec<(NodeId, NodeId)> {
         Input::Cut(links) => links.directions(),
         _ => Vec::new(),
     }
-}
-
-pub(super) fn button_area(label: &str, middle: Point) -> Area {
-    Area::around(middle, text_width(label, FONT_SIZE) + 2.0 * PADDING, BUTTON_HEIGHT)
-}
-
-/// Fills a group with the parts of a button.
-pub(super) fn draw_button(group: Element, label: &str, area: Area) -> Element {
-    group
-        .class(Class::Offer)
-        .child(hit_rect(area, HIT_MARGIN))
-        .child(rect(Class::Body, area, BUTTON_HEIGHT / 2.0))
-        .child(text(area.middle(), FONT_SIZE, label))
 }

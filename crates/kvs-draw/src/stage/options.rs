@@ -10,7 +10,10 @@ use kvs_process::model::transaction::TransactionOp;
 use kvs_process::model::{KVSOperation, Key, Keyless, Value};
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
-use kvs_sim::schedule::CardChoices;
+use kvs_sim::schedule::{AuthorsWords, CardChoices};
+
+use super::plot::{Story, StoryRun};
+use crate::vocabulary::{plain, request_words};
 
 /// How many clients get request buttons by default, when no scene specifies the buttons.
 const PEOPLE_WITH_BUTTONS: usize = 2;
@@ -22,6 +25,8 @@ pub struct StageOptions {
     pub hidden: Vec<String>,
     /// The request buttons to show below the clients.
     pub buttons: Vec<RequestButton>,
+    /// Buttons that the stage leaves out. It still words their requests by them, and keeps room for those.
+    pub unseen_buttons: Vec<RequestButton>,
     /// Short texts to show next to nodes.
     pub notes: Vec<(NodeId, String)>,
     /// Whether the servers that answered the last write and the last read are outlined.
@@ -32,13 +37,20 @@ pub struct StageOptions {
     pub has_link_menus: bool,
     /// The order of the servers, and the parts of their state to show.
     pub cards: CardChoices,
-    /// The key that the scene is about. Labels leave this key out, so they show `1` instead of `x=1`.
+    /// The key that the scene is about. Requests leave this key out, so they say `write 1`, and not `set x to 1`.
     pub key: Option<Key>,
-    /// Whether the stage is that of a scene. A crashed server then shows its disk, and a log has no slots beyond its
-    /// end.
+    /// The author's words for people and requests.
+    pub words: AuthorsWords,
+    /// Whether the stage is that of a scene, which gives up less of its detail than free play does.
     pub is_scene: bool,
-    /// How many keys a scene writes, if that is known. A card then has no rows for others.
-    pub key_count: Option<usize>,
+    /// The scene's runs, for all of which the stage keeps room.
+    pub story: Option<Arc<Story>>,
+    /// The index of the current one.
+    pub run: usize,
+    /// The height in pixels beyond which the stage leaves out detail, if that isn't the height of its room.
+    pub height_max: Option<u16>,
+    /// Whether the picture is for paper. Its messages then rest in their places, and idle clients are left out.
+    pub is_still: bool,
     /// The fields that a scene never changes. A card leaves them out, unless the author has chosen its fields.
     pub idle_fields: Vec<&'static str>,
     /// The author's solution to the open task. Its kinds of faults get buttons.
@@ -104,30 +116,52 @@ impl StageOptions {
         self.key.as_ref() == Some(key)
     }
 
-    /// Describes a request briefly, such as `x=1` for a put and `read x` for a get.
-    pub(super) fn request_words(&self, op: &KVSOperation) -> String {
-        match op {
-            KVSOperation::Put(key, value) | KVSOperation::PutIf(key, value, _) => self.pair_words(key, value.as_str()),
-            KVSOperation::Cas(key, old, new) => format!("{} if {old}", self.pair_words(key, new.as_str())),
-            KVSOperation::Get(key) if self.is_main_key(key) => "read".into(),
-            KVSOperation::Get(key) => format!("read {key}"),
-            KVSOperation::Batch(commands) => format!("batch of {}", commands.len()),
-            _ => op.to_string(),
+    /// Returns these options for a stage whose buttons are elsewhere.
+    #[must_use]
+    pub fn without_buttons(mut self) -> Self {
+        self.unseen_buttons.append(&mut self.buttons);
+        self
+    }
+
+    /// Returns these options for a picture on paper, which has no controls.
+    #[must_use]
+    pub fn for_paper(self) -> Self {
+        Self {
+            authors_moves: Vec::new(),
+            height_max: None,
+            is_locked: true,
+            is_still: true,
+            ..self.without_buttons()
         }
     }
 
-    /// Formats an entry as `x=1`, or just as `1` if `x` is the key that the scene is about.
-    fn pair_words(&self, key: &Key, value: &str) -> String {
-        if self.is_main_key(key) {
-            value.into()
-        } else {
-            format!("{key}={value}")
+    pub(super) fn story_run(&self) -> Option<&StoryRun> {
+        self.story.as_ref()?.runs.get(self.run)
+    }
+
+    /// Words a request that a client sends to a server of her choice, or to any: in the author's words, or else in
+    /// those of her button, or else in plain ones.
+    pub(super) fn request_words(&self, client: NodeId, op: &KVSOperation, server: Option<NodeId>) -> String {
+        // A label may name the server, as in "read in Tokyo".
+        let is_same =
+            |button: &&RequestButton| button.client == client && button.call.op == *op && button.call.to == server;
+        let buttons = self.buttons.iter().chain(&self.unseen_buttons);
+        let label = buttons.filter(is_same).find_map(|button| button.label.as_deref());
+        match (self.words.of_request(op).or(label), op) {
+            (Some(words), _) => words.into(),
+            (None, KVSOperation::Put(key, value)) if self.is_main_key(key) => {
+                format!("write {}", plain(value.as_str()))
+            }
+            (None, _) => request_words(op),
         }
     }
 
     /// Iterates over the servers that a person's buttons are explicitly addressed to.
     pub(super) fn servers_of(&self, client: NodeId) -> impl Iterator<Item = NodeId> {
-        self.buttons_of(client).filter_map(|(_, button)| button.call.to)
+        let buttons = self.buttons.iter().chain(&self.unseen_buttons);
+        buttons
+            .filter(move |button| button.client == client)
+            .filter_map(|button| button.call.to)
     }
 
     /// Iterates over the buttons of a person, with their positions among all buttons.
@@ -168,10 +202,13 @@ impl RequestButton {
     /// Returns the words on the button.
     pub fn text(&self, player: &Player, options: &StageOptions) -> String {
         let op = self.next_op(player);
-        self.label.clone().unwrap_or_else(|| match op {
-            KVSOperation::Put(..) | KVSOperation::PutIf(..) => format!("write {}", options.request_words(&op)),
-            _ => options.request_words(&op),
-        })
+        match (&self.label, &op) {
+            (Some(label), _) => label.clone(),
+            (None, KVSOperation::Get(key)) if options.is_main_key(key) && options.words.of_request(&op).is_none() => {
+                "read".into()
+            }
+            (None, _) => options.request_words(self.client, &op, self.call.to),
+        }
     }
 
     /// Returns the request that a click would send at the player's current moment.

@@ -6,8 +6,8 @@ use kvs_process::store::invariant::Sequence;
 use kvs_sim::{Fate, Input, Links};
 use serde::{Deserialize, Serialize};
 
+use super::cuts::Cuts;
 use super::options::StageOptions;
-use super::walls::Cuts;
 use crate::Selection;
 
 /// How far a click sets a clock back.

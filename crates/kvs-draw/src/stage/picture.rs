@@ -1,5 +1,6 @@
 //! Puts the layers of the stage together.
 
+use kvs_layout::{Item, Line, LineKind, Panel, PanelKind, Sheet};
 use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
@@ -13,10 +14,10 @@ use super::messages::MessageLayers;
 use super::shapes::layer;
 use super::style::{Class, Styled};
 use super::walls::Walls;
-use super::{ground, links, messages, people, quorums, servers, timeouts};
+use super::{cards, dots, links, messages, quorums, timeouts};
 use crate::Selection;
-use crate::geometry::Area;
 use crate::markup::{Element, element, number};
+use crate::sheet::paint_item;
 
 /// The reader's selection and gestures, and the parts that the page highlights.
 #[derive(Clone, Debug, Default)]
@@ -45,19 +46,28 @@ impl Stage<'_> {
             Some(inputs) => Preview::mirroring(self, inputs),
             None => interaction.gestures.preview(self),
         };
-        draw_layers(&self.frame(interaction, preview.nodes()), &preview)
+        let frame = self.frame(interaction, preview.nodes());
+        let sheet = self.layout.places.draw(&self.moment, &frame.walls.marks);
+        let is_tall = self.height() > self.room_height + 1.0;
+        draw_layers(&frame, sheet, &preview).class_if(is_tall && !self.view.options.is_still, Class::Tall)
     }
 
-    /// Draws only those children of the `svg` element that have the messages. Between two steps, little else
+    /// Draws only those children of the `svg` element that have the moving messages. Between two steps, little else
     /// moves, so an animation can keep the rest of its last picture.
     pub fn draw_messages(&self, interaction: &Interaction) -> [Element; 2] {
-        message_layers(messages::draw(&self.frame(interaction, &[])))
+        message_layers(messages::draw(&self.frame(interaction, &[]), None))
+    }
+
+    /// Returns the cards, the links, the straight walls and the traces as plain data, which can list its flaws.
+    pub fn sheet(&self) -> Sheet {
+        self.layout.places.draw(&self.moment, &Walls::new(self, &[]).marks)
     }
 
     fn frame<'a>(&'a self, interaction: &'a Interaction, previewed: &'a [NodeId]) -> Frame<'a> {
         Frame {
             view: &self.view,
             layout: &self.layout,
+            moment: &self.moment,
             walls: Walls::new(self, interaction.gestures.sketches()),
             selection: interaction.selection,
             highlight: &interaction.highlight,
@@ -65,6 +75,57 @@ impl Stage<'_> {
             node_tab_stop: interaction.node_tab_stop,
             link_tab_stop: interaction.link_tab_stop,
             previewed,
+        }
+    }
+}
+
+/// The items of a sheet, by their layers.
+#[derive(Default)]
+struct SortedSheet {
+    /// The bands and the remarks.
+    ground: Vec<Element>,
+    wires: Vec<Line>,
+    link_buttons: Vec<Panel>,
+    walls: Vec<Element>,
+    /// The arrows and crosses of earlier messages.
+    traces: Vec<Element>,
+    /// Their pills.
+    pills: Vec<Element>,
+    cards: Vec<Panel>,
+    notes: Vec<Element>,
+}
+
+impl SortedSheet {
+    fn new(sheet: Sheet) -> Self {
+        let mut sorted = Self::default();
+        for item in sheet.items {
+            match item {
+                Item::Line(line) => sorted.add_line(line),
+                Item::Panel(panel) => sorted.add_panel(panel),
+                Item::Text(_) => sorted.ground.push(paint_item(&item)),
+                Item::Sign(_) => sorted.traces.push(paint_item(&item)),
+            }
+        }
+        sorted
+    }
+
+    fn add_line(&mut self, line: Line) {
+        let key = format!("way {:?}", line.nodes);
+        match line.kind {
+            LineKind::Wire | LineKind::CutWire => self.wires.push(line),
+            LineKind::Wall => self.walls.push(paint_item(&Item::Line(line))),
+            _ => self.traces.push(paint_item(&Item::Line(line)).key(key)),
+        }
+    }
+
+    fn add_panel(&mut self, panel: Panel) {
+        let key = format!("pill {:?}", panel.nodes);
+        match panel.kind {
+            PanelKind::Card | PanelKind::DownCard => self.cards.push(panel),
+            PanelKind::Handle => self.link_buttons.push(panel),
+            PanelKind::Band => self.ground.push(paint_item(&Item::Panel(panel))),
+            PanelKind::Note => self.notes.push(paint_item(&Item::Panel(panel))),
+            _ => self.pills.push(paint_item(&Item::Panel(panel)).key(key)),
         }
     }
 }
@@ -77,74 +138,60 @@ fn message_layers(messages: MessageLayers) -> [Element; 2] {
     ]
 }
 
-fn draw_layers(frame: &Frame<'_>, preview: &Preview) -> Element {
+fn draw_layers(frame: &Frame<'_>, sheet: Sheet, preview: &Preview) -> Element {
     let Frame {
         view, layout, walls, ..
     } = frame;
+    let view_box = format!("0 0 {} {}", number(sheet.size.width), number(sheet.size.height));
     // A label avoids the earlier ones, so those that stay for long go first, and don't jump.
-    let mut labels = Labels::new(layout.whole, layout.reserved_areas());
-    let mut ground = ground::draw(view, layout, &mut labels);
-    ground.extend(servers::draw_legend(frame, &mut labels));
-    let mut nodes = servers::draw(frame, &mut labels);
-    nodes.extend(people::draw(frame));
-    let timeouts = timeouts::draw(frame, &mut labels);
-    let heal_buttons = walls.draw_buttons(view, &links::lanes_across_walls(frame), &mut labels);
-    let links = links::draw(frame, &mut labels);
-    let quorums = quorums::draw(frame, &mut labels);
-    let messages = if view.player.sim().is_by_hand() {
+    let mut labels = Labels::new(layout, &sheet);
+    let sheet = SortedSheet::new(sheet);
+    let mut nodes = if layout.has_cards() {
+        Vec::new()
+    } else {
+        dots::draw(frame, &mut labels)
+    };
+    let cards = cards::draw(frame, sheet.cards);
+    nodes.extend(cards.nodes);
+    let mut actions = cards.requests;
+    actions.extend(timeouts::draw(frame, &mut labels));
+    actions.extend(walls.draw_buttons(view, &links::lanes(frame), &mut labels));
+    let [trails, messages] = message_layers(if view.options.is_still {
+        MessageLayers::default()
+    } else if view.player.sim().is_by_hand() {
         messages::waiting::draw(frame, &mut labels)
     } else {
-        messages::draw(frame)
-    };
-    add_notes(frame, &messages.held, &mut labels);
-    let preview = preview.draw(&mut labels);
+        messages::draw(frame, (!view.player.is_playing()).then_some(&labels))
+    });
     let legs = frame.anomaly.map(|anomaly| anomaly.draw(layout, walls, &mut labels));
     let legs = legs.unwrap_or_default();
-    let [trails, messages] = message_layers(messages);
 
-    let view_box = format!("0 0 {} {}", number(layout.whole.width()), number(layout.whole.height()));
     element("svg")
         .class(Class::Cluster)
-        .class(Class::Pieces)
         .class_if(!legs.is_empty(), Class::Spotlit)
         .class_if(view.is_in_round() && view.player.is_playing(), Class::Playing)
         .class_if(view.options.is_locked, Class::Locked)
+        .class_if(!layout.has_wires, Class::Crowded)
         .with("viewBox", view_box)
         .with("role", "group")
         .with("aria-label", "The cluster")
-        .child(layer(Class::Ground, ground))
-        .child(layer(Class::Quorums, quorums))
-        .child(layer(Class::Walls, walls.draw()))
-        .child(with_arrow_keys(layer(Class::Links, links), "Links"))
+        .child(layer(Class::Ground, sheet.ground))
+        .child(layer(Class::Quorums, quorums::draw(frame)))
+        .child(layer(Class::Walls, walls.draw()).children(sheet.walls))
+        .child(with_arrow_keys(
+            layer(Class::Links, links::draw(frame, &sheet.wires)),
+            "Links",
+        ))
+        .child(layer(Class::Traces, sheet.traces))
         .child(trails)
+        .child(layer(Class::Pills, sheet.pills))
         .child(layer(Class::Legs, legs))
-        .child(layer(Class::Labels, labels.into_elements()))
+        .child(layer(Class::Handles, links::draw_buttons(frame, &sheet.link_buttons)))
         .child(with_arrow_keys(layer(Class::Nodes, nodes), "Servers and clients"))
-        .child(
-            layer(Class::Actions, people::draw_buttons(frame))
-                .children(timeouts)
-                .children(heal_buttons),
-        )
+        .child(layer(Class::Labels, sheet.notes).children(labels.into_elements()))
+        .child(layer(Class::Actions, actions))
         .child(messages)
-        .child(layer(Class::Preview, preview))
-}
-
-/// Adds the author's notes, clear of the pills that are `held` back.
-fn add_notes(frame: &Frame<'_>, held: &[Area], labels: &mut Labels) {
-    for pill in held {
-        labels.reserve(*pill);
-    }
-    let notes = &frame.view.options.notes;
-    if notes.is_empty() {
-        return;
-    }
-
-    let lanes = links::lanes(frame);
-    for (node, note) in notes {
-        if let Some(area) = frame.layout.area_of(*node) {
-            labels.add_note(note, area, &lanes);
-        }
-    }
+        .child(layer(Class::Preview, preview.draw(layout)))
 }
 
 /// Adds a label that tells screen reader users to use the arrow keys within a layer, because Tab stops at only one of

@@ -1,143 +1,37 @@
 //! Outlines the quorums of the last write and the last read, so that the reader can see whether they overlap.
-//!
-//! The quorums are reconstructed from the trace. Each consists of the coordinator, which received the client's request,
-//! and the servers that answered the coordinator before it replied.
-
-use kvs_process::message::Color;
-use kvs_process::model::Key;
-use kvs_process::process::NodeId;
-use kvs_sim::{Operation, TraceEvent};
 
 use super::frame::Frame;
-use super::labels::{Labels, Reach};
+use super::story::quorums::latest;
 use super::style::{Class, Styled};
-use super::token::Token;
-use super::view::ClusterView;
 use super::walls::Region;
-use crate::geometry::{Area, point};
+use crate::geometry::Area;
 use crate::markup::Element;
 
-/// The maximum number of trace entries, from the start of an operation, that are searched for the servers that answered
-/// its coordinator.
-const ENTRIES_MAX: usize = 4_000;
-
 /// The distances between an outline and its servers. They differ, so that neither outline covers the other.
-const WRITE_PADDING: f64 = 12.0;
-const READ_PADDING: f64 = 6.0;
+const WRITE_PADDING: f64 = 9.0;
+const READ_PADDING: f64 = 5.0;
 
-/// Draws each outline with a label such as `write quorum: 3`, or `write: 2 so far` while it is incomplete.
-pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> Vec<Element> {
-    let view = frame.view;
-    if !view.options.shows_quorums {
-        return Vec::new();
-    }
-
+pub(super) fn draw(frame: &Frame<'_>) -> Vec<Element> {
+    let Frame { view, layout, .. } = frame;
     let mut outlines = Vec::new();
-    for is_write in [true, false] {
-        let mut latest = view.player.history().latest(view.player.now());
-        let Some(operation) = latest.find(|operation| operation.op().is_write() == is_write) else {
-            continue;
-        };
-        let members = Quorum { view, operation }.members();
-        let areas = frame.layout.areas_of(&members);
-        if areas.is_empty() {
-            continue;
-        }
-
-        let (kind, padding, corner) = if is_write {
-            ("write", WRITE_PADDING, point(-0.9, -1.0))
+    for (operation, members) in latest(view) {
+        let padding = if operation.op().is_write() {
+            WRITE_PADDING
         } else {
-            ("read", READ_PADDING, point(0.9, -1.0))
+            READ_PADDING
         };
-        // Not every store states the sizes of its quorums, so only the reply tells that one is complete.
-        let words = if operation.is_answered_by(view.player.now()) {
-            format!("{kind} quorum: {}", members.len())
-        } else {
-            format!("{kind}: {} so far", members.len())
-        };
-        let hue = view.hue_of(operation.client());
-        labels.add(&Token::plain(words, hue), frame.layout.whole.at(corner), Reach::Far);
+        let areas: Vec<Area> = members.iter().filter_map(|member| layout.area_of(*member)).collect();
 
-        // If one outline would touch another server, that server would seem to belong to the quorum.
+        // If one outline would touch another node, that one would seem to belong to the quorum.
         let hull = Region::around(&areas, padding);
-        let mut touched = frame.layout.areas_of(&view.servers);
-        touched.retain(|area| Area::corners_of(&[*area]).iter().any(|at| hull.contains(*at)));
-        let group_size = if touched.len() > areas.len() { 1 } else { areas.len() };
-        for group in areas.chunks(group_size) {
-            outlines.push(Region::around(group, padding).draw(Class::Outline).hue(hue));
+        let others = view.nodes().into_iter().filter(|node| !members.contains(node));
+        let touches_other = others
+            .filter_map(|other| layout.area_of(other))
+            .any(|area| hull.touches(area));
+        for group in areas.chunks(if touches_other { 1 } else { areas.len().max(1) }) {
+            let outline = Region::around(group, padding).draw(Class::Outline);
+            outlines.push(outline.hue(view.hue_of(operation.client())));
         }
     }
     outlines
-}
-
-struct Quorum<'a> {
-    view: &'a ClusterView<'a>,
-    operation: &'a Operation,
-}
-
-impl Quorum<'_> {
-    /// Returns the servers that count toward an operation's quorum so far.
-    fn members(&self) -> Vec<NodeId> {
-        let operation = self.operation;
-        let mut members = self.participants();
-
-        // A coordinator that doesn't store the key only forwards the write, so it doesn't count.
-        if let Some(&coordinator) = members.first()
-            && self.view.world.is_up(coordinator)
-            && let Some(key) = operation.op().written()
-            && !self.stores_key(coordinator, key)
-        {
-            members.remove(0);
-        }
-        members
-    }
-
-    fn stores_key(&self, node: NodeId, key: &Key) -> bool {
-        let server = self.view.world.node(node).as_server();
-        server.is_some_and(|server| server.storage().contains_key(key))
-    }
-
-    /// Returns the server that coordinated an operation, followed by the servers whose answers arrived before the
-    /// coordinator replied to the client.
-    fn participants(&self) -> Vec<NodeId> {
-        let operation = self.operation;
-        // Each protocol has its own messages, so answers are recognized by the color category of their labels.
-        let answer_color = if operation.op().is_write() {
-            Color::Ack
-        } else {
-            Color::Answer
-        };
-        let trace = self.view.player.trace();
-        let first = trace.partition_point(|entry| entry.time < operation.called);
-
-        let mut members = Vec::new();
-        for entry in trace[first..].iter().take(ENTRIES_MAX) {
-            match &entry.event {
-                TraceEvent::Delivered { to, message, .. }
-                    if message.as_request().is_some_and(|request| request.id == operation.id) =>
-                {
-                    // If the client retries at another server, start over with that server as the coordinator.
-                    let is_new_coordinator = members.first() != Some(to);
-                    if is_new_coordinator {
-                        members = vec![*to];
-                    }
-                }
-                TraceEvent::Delivered { from, to, message, .. } if members.first() == Some(to) => {
-                    let label = message.label();
-                    if label.look().color == answer_color && !label.is_idle && !members.contains(from) {
-                        members.push(*from);
-                    }
-                }
-                TraceEvent::Sent { message, .. }
-                    if message
-                        .as_response()
-                        .is_some_and(|response| response.id == operation.id) =>
-                {
-                    break;
-                }
-                _ => {}
-            }
-        }
-        members
-    }
 }

@@ -12,16 +12,17 @@ use crate::markup::Element;
 pub(super) enum Class {
     // The picture, and its layers from the bottom up.
     Cluster,
-    /// The scope of the styles that figures share with the stage.
-    Pieces,
     Ground,
     Quorums,
     Walls,
     Links,
+    Traces,
     Trails,
+    Pills,
     Legs,
-    Labels,
+    Handles,
     Nodes,
+    Labels,
     Actions,
     Messages,
     Preview,
@@ -29,16 +30,12 @@ pub(super) enum Class {
     // Things.
     Action,
     Alarm,
-    Band,
-    Bubble,
     Cell,
     Clock,
     Crown,
     Handle,
     Heal,
-    Icon,
     Leg,
-    Legend,
     Link,
     Menu,
     Message,
@@ -84,16 +81,16 @@ pub(super) enum Class {
 
     // Kinds and states.
     Active,
-    Bad,
+    Bare,
     Bright,
     Client,
+    Crowded,
     Cut,
     Dot,
     Down,
     Empty,
     End,
     Final,
-    Good,
     Held,
     Hollow,
     Leads,
@@ -102,12 +99,12 @@ pub(super) enum Class {
     Lost,
     Marked,
     Missing,
+    OneWay,
     Outside,
     Parked,
     Past,
     Paused,
     Picked,
-    Plain,
     Playing,
     Porous,
     Regular,
@@ -115,10 +112,10 @@ pub(super) enum Class {
     Solid,
     Spotlit,
     Start,
+    Tall,
     Under,
     Up,
     Waits,
-    Walled,
     Wrong,
 }
 
@@ -136,21 +133,12 @@ pub(super) trait Styled: Sized {
 
 impl Styled for Element {
     fn class(self, class: Class) -> Self {
-        with_class(self, class.into())
+        self.with_class(class.into())
     }
 
     fn hue(self, hue: Hue) -> Self {
-        with_class(self, &format!("f-{hue}"))
+        self.with_class(&format!("f-{hue}"))
     }
-}
-
-fn with_class(mut element: Element, class: &str) -> Element {
-    let Some((_, classes)) = element.attributes.iter_mut().find(|(name, _)| name == "class") else {
-        return element.with("class", class);
-    };
-    classes.push(' ');
-    classes.push_str(class);
-    element
 }
 
 #[cfg(test)]
@@ -167,9 +155,10 @@ mod tests {
             .filter(|line| line.trim_start().starts_with('.'));
 
         for rest in selectors.flat_map(|selector| selector.split('.').skip(1)) {
-            let class: String = rest.chars().take_while(char::is_ascii_lowercase).collect();
+            let is_part = |letter: &char| letter.is_ascii_lowercase() || *letter == '-';
+            let class: String = rest.chars().take_while(is_part).collect();
             assert!(
-                class.is_empty() || known.contains(&class.as_str()),
+                class.is_empty() || class == "pieces" || class.starts_with("s-") || known.contains(&class.as_str()),
                 "nothing has the class `{class}`"
             );
         }

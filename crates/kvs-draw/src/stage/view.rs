@@ -14,6 +14,7 @@ use kvs_sim::Input;
 use kvs_sim::world::World;
 
 use super::options::StageOptions;
+use super::plot::StoryRun;
 use super::rumor::Rumor;
 use crate::colors::{Hue, MUTED_HUE, hue_of_client};
 use crate::hidden::hides_no_ops;
@@ -21,7 +22,6 @@ use crate::keyspace::{KeyMove, Keyspace};
 
 /// For how much simulated time a change is highlighted, if the run isn't played in rounds.
 const GLOW_TIME: Span = Span::from_ms(60);
-const SMALL_SCENE_SERVERS_MAX: usize = 4;
 
 /// The current moment of a run, whatever the size of the picture.
 pub(super) struct ClusterView<'a> {
@@ -54,6 +54,10 @@ impl<'a> ClusterView<'a> {
             .filter_map(|name| player.names().node(name))
             .collect();
         let is_shown = |node: &NodeId| !hidden.contains(node);
+        let mut people: Vec<NodeId> = config.client_ids().filter(is_shown).collect();
+        if options.is_still {
+            people.retain(|person| has_part(*person, player, options));
+        }
         Self {
             player,
             world: player.world(),
@@ -61,7 +65,7 @@ impl<'a> ClusterView<'a> {
             options,
             recent_writes: RecentWrites::new(player),
             servers: config.server_ids().filter(is_shown).collect(),
-            people: config.client_ids().filter(is_shown).collect(),
+            people,
             latest_key: player
                 .history()
                 .latest(player.now())
@@ -84,9 +88,9 @@ impl<'a> ClusterView<'a> {
         Self { world, ..self }
     }
 
-    /// Whether this is a scene with so few servers that everything can be larger.
-    pub(super) fn is_small_scene(&self) -> bool {
-        self.options.is_scene && self.servers.len() <= SMALL_SCENE_SERVERS_MAX
+    /// Whether requests are generated, so that no single one is the subject.
+    pub(super) fn has_traffic(&self) -> bool {
+        self.player.recording().has_traffic(self.player.now())
     }
 
     /// Returns the nodes that are shown, in the order of their IDs.
@@ -97,6 +101,11 @@ impl<'a> ClusterView<'a> {
     /// Sorts servers into the author's order.
     pub(super) fn arrange(&self, servers: &mut [NodeId]) {
         servers.sort_by_key(|server| self.options.cards.rank(*server, self.player.names()));
+    }
+
+    /// Whether the picture is one that a reader studies, so that the cluster's routine would only distract.
+    pub(super) fn is_at_stop(&self) -> bool {
+        self.options.is_still || (self.options.is_scene && !self.player.is_playing())
     }
 
     pub(super) fn name(&self, node: NodeId) -> &'a str {
@@ -135,17 +144,16 @@ impl<'a> ClusterView<'a> {
         past.filter(move |update| update.server == server && update.cell == *cell)
     }
 
+    /// Whether a part of a server is highlighted, because it has just changed.
+    pub(super) fn has_changed(&self, server: NodeId, cell: &Cell) -> bool {
+        self.updates_of(server, cell).any(|update| self.is_recent(update))
+    }
+
     /// Returns the index of the last entry of each running server that has one.
     pub(super) fn log_ends(&self) -> &[(NodeId, u64)] {
         let end_of = |server: &NodeId| Some((*server, self.world.node(*server).status().log?.next_back()?.index));
         let running = self.servers.iter().filter(|server| self.world.is_up(**server));
         self.log_ends.get_or_init(|| running.filter_map(end_of).collect())
-    }
-
-    /// Whether the servers tell which rumors they spread.
-    pub(super) fn has_rumors(&self) -> bool {
-        let tells = |server: &NodeId| self.player.first_world().node(*server).status().has_hot_rumor.is_some();
-        self.servers.first().is_some_and(tells)
     }
 
     /// Returns how far the latest write to the latest key has spread, if the store has rumors.
@@ -208,6 +216,19 @@ impl<'a> ClusterView<'a> {
             String::new()
         }
     }
+}
+
+/// Whether a person does or says anything in a run, so that a still picture needs her.
+fn has_part(person: NodeId, player: &Player, options: &StageOptions) -> bool {
+    let recording = options
+        .story_run()
+        .and_then(StoryRun::recording)
+        .unwrap_or(player.recording());
+    let all_notes = options.story.iter().flat_map(|story| story.notes.iter().flatten());
+    recording.has_traffic(Time::MAX)
+        || recording.requesting_clients().contains(&person)
+        || all_notes.chain(&options.notes).any(|(node, _)| *node == person)
+        || options.words.wish_of(player.names().name(person)).is_some()
 }
 
 /// Returns a word for an entry of a log, and the color of the client whose request it has.

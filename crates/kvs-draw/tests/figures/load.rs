@@ -104,7 +104,7 @@ fn client_keeps_her_answer_however_much_traffic_follows() {
 
     let words = words_of_client(&player, &StageOptions::default(), NodeId(1));
 
-    assert_eq!(words.as_deref(), Some("x=1 confirmed ✓"));
+    assert_eq!(words.as_deref(), Some("set x to 1: confirmed"));
 }
 
 #[test]

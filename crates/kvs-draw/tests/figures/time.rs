@@ -166,7 +166,12 @@ fn cards_have_the_chosen_fields_unless_the_stage_shows_them() {
     options.has_stage = true;
     let beside_stage = draw(Figure::Time, &player, &options);
 
-    assert_eq!(picture::texts(&alone.root, "field").len(), 3 * cards.fields.len());
+    let shown = picture::texts(&alone.root, "server").join(" ");
+    assert_eq!(
+        ["voted for:", "disk:"].map(|field| shown.matches(field).count()),
+        [3, 3],
+        "{shown}"
+    );
     assert_eq!(picture::texts(&beside_stage.root, "server"), [""; 0]);
 }
 

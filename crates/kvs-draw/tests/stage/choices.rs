@@ -9,7 +9,7 @@ use kvs_sim::schedule::Schedule;
 use kvs_sim::{Input, Links};
 
 use super::drawn;
-use crate::picture::{misfits_in, texts};
+use crate::picture::{card, misfits_in, texts};
 use crate::runs::run;
 
 fn options_of(scene: &str) -> StageOptions {
@@ -34,10 +34,9 @@ fn a_crashed_server_shows_what_it_has_synced_and_nothing_else() {
     let in_memory = stage_of("zoo local\nput x=1 expect ok\ncrash S1");
     let wiped = stage_of("zoo local journal=on\nput x=1 expect ok\nwipe S1");
 
-    assert_eq!(texts(&durable, "values"), ["x = 1"]);
+    assert_eq!(card(&durable, "S1"), "S1 x = 1 this is on its disk crashed");
     for stage in [in_memory, wiped] {
-        assert_eq!(texts(&stage, "values"), [""; 0]);
-        assert_eq!(texts(&stage, "fault"), ["crashed"]);
+        assert_eq!(card(&stage, "S1"), "S1 its data is gone crashed");
     }
 }
 
@@ -51,7 +50,7 @@ fn a_card_has_only_the_chosen_keys_in_their_order() {
         put b=2 expect ok",
     );
 
-    assert_eq!(texts(&stage, "values"), ["c = 3", "a = 1"]);
+    assert_eq!(card(&stage, "S1"), "S1 c = 3 a = 1");
 }
 
 #[test]
@@ -66,7 +65,7 @@ fn the_clock_of_two_siblings_has_both_writes() {
         settle",
     );
 
-    let clocks = texts(&stage, "field").into_iter().filter(|text| text == "R1:1 R2:1");
+    let clocks = texts(&stage, "server").into_iter().filter(|text| text == "R1:1 R2:1");
     assert_eq!(clocks.count(), 2);
 }
 
@@ -76,7 +75,7 @@ fn the_stage_and_the_timeline_have_the_same_order_of_servers() {
     let (player, options) = (run(scene), options_of(scene));
 
     let stage = Stage::new(&player, &options, 748.0, 380.0);
-    let top_of = |server| stage.place_of(Selection::Node(NodeId(server))).unwrap().0.y;
+    let left_of = |server| stage.place_of(Selection::Node(NodeId(server))).unwrap().0.x;
     let figure_options = figure::FigureOptions {
         cards: &options.cards,
         ..figure::FigureOptions::new(700.0, 400.0)
@@ -84,7 +83,7 @@ fn the_stage_and_the_timeline_have_the_same_order_of_servers() {
     let mut names = texts(&figure::draw(Figure::Time, &player, &figure_options).root, "f-strong");
     names.retain(|name| ["S1", "S2", "S3"].contains(&name.as_str()));
 
-    assert!(top_of(2) < top_of(0), "S3 isn't above S1");
+    assert!(left_of(2) < left_of(0), "S3 isn't left of S1");
     assert_eq!(names, ["S3", "S1", "S2"]);
 }
 
@@ -92,7 +91,7 @@ fn the_stage_and_the_timeline_have_the_same_order_of_servers() {
 fn a_hidden_no_op_is_named_nowhere() {
     let scene = "zoo raft\nhide no-op\nput x=1 expect ok";
 
-    let shown = texts(&stage_of(&scene.replace("hide no-op\n", "")), "log");
+    let shown = texts(&stage_of(&scene.replace("hide no-op\n", "")), "server");
     let hidden = texts(&stage_of(scene), "cluster");
 
     assert!(shown.iter().any(|text| text.contains("no-op")), "{shown:?}");

@@ -1,64 +1,69 @@
-//! What clients show on the stage, the animated picture of the cluster: a speech bubble with their latest result, and
+//! What clients show on the stage, the animated picture of the cluster: their latest request, its result, and
 //! buttons for the next request.
 
 use super::{stage_after, stage_after_a_stale_read};
-use crate::picture::texts;
+use crate::picture::{card, texts};
 
 #[test]
-fn bubbles_mark_a_saved_write_as_good_and_a_stale_read_as_bad() {
+fn cards_mark_a_saved_write_as_good_and_a_stale_read_as_bad() {
     let stage = stage_after_a_stale_read();
 
-    assert_eq!(texts(&stage, "C1 bubble good").join(" "), "x=2 confirmed ✓");
-    assert_eq!(texts(&stage, "C2 bubble bad"), ["x is 1"]);
+    assert_eq!(card(&stage, "C1"), "C1 set x to 2 confirmed");
+    assert_eq!(texts(&stage, "C1 f-good"), ["confirmed"]);
+    assert_eq!(card(&stage, "C2"), "C2 read x gets 1 out of date");
+    assert_eq!(texts(&stage, "C2 f-bad"), ["1", "out of date"]);
 }
 
 #[test]
 fn each_client_offers_to_write_the_next_value_or_to_read() {
     let stage = stage_after_a_stale_read();
 
-    assert_eq!(texts(&stage, "action"), ["write x=3", "read x", "write x=3", "read x"]);
+    assert_eq!(
+        texts(&stage, "action"),
+        ["set x to 3", "read x", "set x to 3", "read x"]
+    );
 }
 
-const C2_HAS_READ_X: &str = "
-    zoo local clients=2
-    put x=1 expect ok
-    put y=3 expect ok
-    C2: get x expect 1
-";
-
-#[test]
-fn bubble_recalls_the_previous_read_if_the_value_has_changed() {
+/// C1 has replaced `x=1` with `x=2`, which R3 has missed. C2 then reads twice.
+fn card_of_c2_after(reads: &str) -> String {
     let stage = stage_after(&format!(
         "
-        {C2_HAS_READ_X}
-        C1: put x=2 expect ok
-        C2: get x expect 2
+        zoo abd read-quorum=1 read-writes-back=off
+        put x=1 expect ok
+        put y=3 expect ok
+        run 1s
+        cut R3 | R1 R2
+        put x=2 -> R1 expect ok
+        {reads}
         "
     ));
-
-    assert_eq!(texts(&stage, "C2 bubble"), ["x is 2, was 1"]);
-}
-
-#[test]
-fn bubble_does_not_recall_a_read_of_the_same_value() {
-    let stage = stage_after(&format!(
-        "
-        {C2_HAS_READ_X}
-        C2: get x expect 1
-        "
-    ));
-
-    assert_eq!(texts(&stage, "C2 bubble"), ["x is 1"]);
+    card(&stage, "C2")
 }
 
 #[test]
-fn bubble_does_not_recall_a_read_of_another_key() {
-    let stage = stage_after(&format!(
-        "
-        {C2_HAS_READ_X}
-        C2: get y expect 3
-        "
-    ));
+fn a_read_that_goes_back_in_time_recalls_the_previous_one() {
+    let card = card_of_c2_after("C2: get x -> R1 expect 2\nC2: get x -> R3 expect 1");
 
-    assert_eq!(texts(&stage, "C2 bubble"), ["y is 3"]);
+    assert_eq!(card, "C2 read x gets 1 after 2");
+}
+
+#[test]
+fn a_read_does_not_recall_one_of_the_same_value() {
+    let card = card_of_c2_after("C2: get x -> R3 expect 1\nC2: get x -> R3 expect 1");
+
+    assert_eq!(card, "C2 read x gets 1 out of date");
+}
+
+#[test]
+fn a_read_does_not_recall_one_of_another_key() {
+    let card = card_of_c2_after("C2: get y -> R1 expect 3\nC2: get x -> R3 expect 1");
+
+    assert_eq!(card, "C2 read x gets 1 out of date");
+}
+
+#[test]
+fn a_lost_write_stays_lost_after_the_read_that_misses_it() {
+    let stage = stage_after("zoo local clients=2\nC1: put x=1 expect ok\ncrash S1\nrestart S1\nC2: get x expect none");
+
+    assert_eq!(card(&stage, "C1"), "C1 set x to 1 lost although confirmed");
 }

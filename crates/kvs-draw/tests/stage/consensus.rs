@@ -4,7 +4,7 @@ use kvs_draw::stage::StageOptions;
 use kvs_player::Following;
 
 use super::{drawn, drawn_on_phone, stage_after};
-use crate::picture::{find, texts};
+use crate::picture::{assert_shows, card};
 use crate::runs::run;
 
 #[test]
@@ -21,9 +21,9 @@ fn an_acceptor_shows_its_promise_and_the_ballot_of_an_earlier_vote() {
         ",
     );
 
-    assert_eq!(texts(&stage, "A1 term"), ["promised 2.3"]);
-    let log = texts(&stage, "A1 log");
-    assert!(log.contains(&"milk 1.1".into()), "{log:?}");
+    assert_shows(&stage, "A1", "promised 2.3");
+
+    assert_shows(&stage, "A1", "milk 1.1");
 }
 
 #[test]
@@ -36,8 +36,7 @@ fn raft_leader_shows_its_term() {
         ",
     );
 
-    assert_eq!(texts(&stage, "S1 role"), ["leader"]);
-    assert_eq!(texts(&stage, "S1 term"), ["term 1"]);
+    assert_shows(&stage, "S1", "leader, term 1");
 }
 
 #[test]
@@ -53,13 +52,9 @@ fn isolated_raft_leader_shows_whom_its_uncommitted_entry_waits_for() {
         ",
     );
 
-    assert_eq!(texts(&stage, "S1 log")[..4], ["no-op ✓", "entry 1", "x=1", "entry 2"]);
-    assert_eq!(texts(&stage, "S1 tally"), ["S1", "1 of 2 needed", "copies of entry 2"]);
-    assert_eq!(
-        find(&stage, "circle", "S1 tally missing").len(),
-        1,
-        "the second seat is out of reach"
-    );
+    assert_shows(&stage, "S1", "#1 no-op #2 x=1");
+    // The second seat is out of reach.
+    assert_shows(&stage, "S1", "S1 × 1 of 2 copies of entry 2");
 }
 
 #[test]
@@ -78,12 +73,8 @@ fn an_answer_still_counts_after_its_sender_has_crashed() {
         ",
     );
 
-    assert_eq!(texts(&stage, "S1 tally")[..2], ["S1", "S2"]);
-    assert_eq!(
-        find(&stage, "circle", "S1 tally missing").len(),
-        0,
-        "S3 can still answer"
-    );
+    // The third seat has no cross, because S3 can still answer.
+    assert_shows(&stage, "S1", "S1 S2 2 of 3");
 }
 
 #[test]
@@ -99,7 +90,7 @@ fn a_tally_on_a_single_line_says_what_it_counts() {
 
     let stage = drawn_on_phone(&player);
 
-    assert_eq!(texts(&stage, "S1 tally"), ["copies"]);
+    assert_shows(&stage, "S1", "1 of 3 copies");
 }
 
 #[test]
@@ -115,8 +106,8 @@ fn an_entry_of_an_earlier_term_is_labeled_with_that_term() {
         ",
     );
 
-    assert_eq!(texts(&stage, "S3 term"), ["term 2"]);
-    assert_eq!(texts(&stage, "S3 log index")[..2], ["#1 term 1", "entry 2"]);
+    assert_shows(&stage, "S3", "term 2");
+    assert_shows(&stage, "S3", "#1 no-op term 1 #2 no-op");
 }
 
 #[test]
@@ -137,8 +128,7 @@ fn an_entry_stays_in_view_until_it_is_overwritten() {
 
     let stage = drawn(&player, &StageOptions::default());
 
-    let log = texts(&stage, "S1 log");
-    assert!(log.contains(&"old".into()), "{log:?}");
+    assert_shows(&stage, "S1", "old");
 }
 
 #[test]
@@ -159,7 +149,7 @@ fn a_server_that_applies_its_log_again_after_a_restart_shows_its_end() {
 
     let stage = drawn(&player, &StageOptions::default());
 
-    assert_eq!(texts(&stage, "S2 log index"), ["entry 3", "entry 4"]);
+    assert_shows(&stage, "S2", "#3 b #4 c");
 }
 
 #[test]
@@ -174,5 +164,8 @@ fn the_votes_for_a_former_leader_are_not_shown() {
         ",
     );
 
-    assert_eq!(texts(&stage, "role"), ["follower"; 3]);
+    for server in ["S1", "S2", "S3"] {
+        let card = card(&stage, server);
+        assert!(card.contains("follower") && !card.contains("vote"), "{card}");
+    }
 }

@@ -66,7 +66,7 @@ fn write_has_a_label_but_heartbeats_have_none() {
 
     assert_eq!(texts(&idle, "message"), [""; 0]);
     // Hue 0 is the color of the first client.
-    assert_eq!(texts(&writing, "message f-hue0"), ["put x=2"]);
+    assert_eq!(texts(&writing, "message f-hue0"), ["2"]);
 }
 
 #[test]

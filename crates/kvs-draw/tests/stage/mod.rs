@@ -20,7 +20,7 @@ use kvs_player::Player;
 use crate::runs::run;
 
 fn drawn(player: &Player, options: &StageOptions) -> Element {
-    Stage::new(player, options, 748.0, 380.0).draw(&Interaction::default())
+    Stage::new(player, options, 748.0, 640.0).draw(&Interaction::default())
 }
 
 /// Draws a run as the zoo does on a phone.

@@ -1,7 +1,7 @@
 //! The keys that move when a shard joins, on the cards of their old and their new owners.
 
 use super::{drawn_on_phone, stage_after};
-use crate::picture::{misfits_in, texts};
+use crate::picture::{card, misfits_in, texts};
 use crate::runs::{SixKeys, run};
 
 #[test]
@@ -10,7 +10,7 @@ fn a_card_names_each_key_that_has_moved_in_and_its_old_owner() {
         let join = SixKeys::with_router(router);
         for stage in [drawn_on_phone(&join.after), stage_after(&join.schedule)] {
             for (key, _, to) in join.moves() {
-                let card = texts(&stage, &format!("{to} values")).join(" ");
+                let card = card(&stage, &to);
                 assert!(card.contains(&key), "{router}: {key} is missing from `{card}`");
             }
             assert_eq!(misfits_in(&stage), [""; 0], "{router}");
@@ -18,7 +18,7 @@ fn a_card_names_each_key_that_has_moved_in_and_its_old_owner() {
 
         let stage = stage_after(&join.schedule);
         for (key, from, to) in join.moves() {
-            let card = texts(&stage, &format!("{to} values")).join(" ");
+            let card = card(&stage, &to);
             let (before, after) = card.split_once(&key).unwrap();
             // The old owner is either the heading of a list of keys, or the note after the key's value.
             let source = match before.rsplit_once(':') {
@@ -39,7 +39,7 @@ fn an_old_owner_says_where_a_key_goes_until_it_is_handed_over() {
 
     let stage = stage_after(&format!("{}\nisolate S4\njoin S4\nrun 1s", join.start));
 
-    let card = texts(&stage, &format!("{from} values")).join(" ");
+    let card = card(&stage, from);
     assert!(card.contains(key) && card.contains(&format!("to {to}")), "{card}");
 }
 
@@ -49,7 +49,7 @@ fn the_next_request_ends_the_story_of_the_move() {
 
     let stage = stage_after(&format!("{}\nget fig expect 6", join.schedule));
 
-    let cards = texts(&stage, "values").join(" ");
+    let cards = texts(&stage, "server").join(" ");
     assert!(cards.contains("fig = 6") && !cards.contains("from"), "{cards}");
 }
 
@@ -59,8 +59,8 @@ fn many_moved_keys_are_counted() {
     let new_shard = player.names().node("S4").unwrap();
     let received = player.world().node(new_shard).as_server().unwrap().lines().len();
 
-    let lines = texts(&drawn_on_phone(&player), "S4 values");
+    let lines = texts(&drawn_on_phone(&player), "node S4");
 
-    let count_in = |line: &String| line.split(' ').next().unwrap().parse::<usize>().unwrap();
+    let count_in = |line: &String| line.split(' ').next().unwrap().parse::<usize>().unwrap_or(0);
     assert_eq!(lines.iter().map(count_in).sum::<usize>(), received, "{lines:?}");
 }

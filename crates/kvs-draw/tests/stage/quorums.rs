@@ -19,7 +19,7 @@ fn quorum_labels(steps: &str) -> Vec<String> {
         shows_quorums: true,
         ..StageOptions::default()
     };
-    texts(&drawn(&player, &options), "labels")
+    texts(&drawn(&player, &options), "ground")
 }
 
 #[test]

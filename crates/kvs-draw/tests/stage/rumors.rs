@@ -6,7 +6,7 @@ use kvs_player::Player;
 
 use super::{drawn, drawn_on_phone, stage_after};
 use crate::drawing::attribute;
-use crate::picture::{find, misfits_in, texts};
+use crate::picture::{assert_shows, find, misfits_in, texts};
 use crate::runs::run;
 use crate::support::parse_schedule;
 
@@ -60,10 +60,10 @@ fn each_dot_has_the_shape_and_the_words_of_its_state() {
             (0, 1, "spreads the"),
             (0, 0, "has stopped spreading the"),
         ];
-        let legend = texts(&stage, "legend");
-        assert_eq!(legend.len(), 3);
-        for ((replicas, (rings, rays, words)), entry) in states.iter().zip(looks).zip(legend) {
-            assert!(entry.starts_with(&format!("{} ", replicas.len())), "{ms} ms: {entry}");
+        let legend = texts(&stage, "ground");
+        assert_eq!(legend.len(), 7, "three counts with their words, and the copies");
+        for ((replicas, (rings, rays, words)), entry) in states.iter().zip(looks).zip(legend.chunks(2)) {
+            assert_eq!(entry[0], replicas.len().to_string(), "{ms} ms: {entry:?}");
             for name in replicas {
                 assert_eq!(find(&stage, "circle", &format!("{name} hollow")).len(), rings, "{name}");
                 assert_eq!(find(&stage, "path", &format!("{name} rays")).len(), rays, "{name}");
@@ -79,12 +79,10 @@ fn the_legend_fits_a_phone() {
     let stage = drawn_on_phone(&run("zoo replicated replicas=400\nput x=1 -> R1 expect ok"));
 
     assert_eq!(
-        texts(&stage, "ground legend"),
-        ["399 haven't heard", "1 spreads it", "0 have stopped"]
+        texts(&stage, "ground").join(" "),
+        "399 haven't heard 1 spreads it 0 have stopped 1 of 400 have x = 1"
     );
-    let mut misfits = misfits_in(&stage);
-    misfits.retain(|misfit| ["heard", "spreads", "stopped"].iter().any(|word| misfit.contains(word)));
-    assert_eq!(misfits, [""; 0]);
+    assert_eq!(misfits_in(&stage), [""; 0]);
 }
 
 #[test]
@@ -92,9 +90,9 @@ fn cards_say_their_states() {
     let fresh = stage_after("zoo replicated\nisolate R2\nput x=1 -> R1 expect ok");
     let dead = stage_after(RUMOR_HAS_DIED);
 
-    assert_eq!(texts(&fresh, "R1 rumor"), ["spreads the rumor"]);
-    assert_eq!(texts(&fresh, "R2 rumor"), ["hasn't heard the rumor"]);
-    assert_eq!(texts(&dead, "R1 rumor"), ["stopped spreading"]);
+    assert_shows(&fresh, "R1", "spreads the rumor");
+    assert_shows(&fresh, "R2", "hasn't heard");
+    assert_shows(&dead, "R1", "stopped spreading");
 }
 
 #[test]
@@ -105,15 +103,20 @@ fn a_rumor_about_another_key_does_not_count() {
         get x -> R1 expect 1"
     ));
 
-    assert_eq!(texts(&stage, "R1 rumor"), ["stopped spreading"]);
+    assert_shows(&stage, "R1", "stopped spreading");
 }
 
 #[test]
 fn a_replica_that_never_had_the_key_has_not_heard_of_its_delete() {
     let stage = stage_after(&format!("{RUMOR_HAS_DIED}delete x -> R1 expect ok"));
 
-    assert_eq!(texts(&stage, "R1 rumor"), ["spreads the rumor"]);
-    assert_eq!(texts(&stage, "R3 rumor"), ["hasn't heard the rumor"]);
+    assert_shows(&stage, "R1", "spreads the rumor");
+    assert_shows(&stage, "R3", "hasn't heard");
+}
+
+fn count_signs(stage: &Element) -> usize {
+    let is_about_rumor = |words: &&String| words.contains("spread") || words.contains("heard");
+    texts(stage, "server").iter().filter(is_about_rumor).count()
 }
 
 #[test]
@@ -123,7 +126,7 @@ fn only_the_replicas_of_the_keys_shard_take_part() {
             "zoo sharded-replicated shards=2 replicas=2 spares=0 routing={routing}\nput x=1 expect ok"
         ));
 
-        assert_eq!(find(&stage, "circle", "rumor").len(), 2, "{routing}");
+        assert_eq!(count_signs(&stage), 2, "{routing}");
     }
 }
 
@@ -131,7 +134,7 @@ fn only_the_replicas_of_the_keys_shard_take_part() {
 fn a_store_without_rumors_shows_none_and_refuses_their_field() {
     let stage = stage_after("zoo replicated rumors=off\nput x=1 expect ok");
 
-    assert_eq!(find(&stage, "circle", "rumor").len(), 0);
+    assert_eq!(count_signs(&stage), 0);
     assert!(parse_schedule("zoo replicated rumors=off\ncard rumors").is_err());
 }
 
@@ -145,6 +148,6 @@ fn an_author_can_choose_the_field() {
 
     let stage = drawn(&run(RUMOR_HAS_DIED), &options);
 
-    assert_eq!(texts(&stage, "R1 field"), ["rumor: stopped"]);
-    assert_eq!(texts(&stage, "R3 field"), ["rumor: not heard"]);
+    assert_shows(&stage, "R1", "rumor: stopped");
+    assert_shows(&stage, "R3", "rumor: not heard");
 }

@@ -9,7 +9,7 @@ use kvs_sim::schedule::CardChoices;
 
 use super::{drawn, drawn_on_phone};
 use crate::drawing::attribute;
-use crate::picture::{find, misfits_in, texts};
+use crate::picture::{assert_shows, card, find, misfits_in, texts};
 use crate::runs::{run, run_on_page};
 
 #[test]
@@ -21,7 +21,8 @@ fn a_card_has_no_fields_by_default() {
         crash S3
     ");
 
-    assert_eq!(texts(&drawn(&player, &StageOptions::default()), "field"), [""; 0]);
+    let card = card(&drawn(&player, &StageOptions::default()), "S1");
+    assert!(!card.contains("voted for:"), "{card}");
 }
 
 #[test]
@@ -44,7 +45,8 @@ fn a_running_server_has_a_card_with_the_chosen_fields_even_if_it_has_a_note() {
 
     let stage = drawn(&player, &options);
 
-    assert_eq!(texts(&stage, "field"), ["voted for: S2", "voted for: S2"]);
+    assert_shows(&stage, "S1", "voted for: S2");
+    assert_shows(&stage, "S2", "voted for: S2");
     assert_eq!(misfits_in(&stage), [""; 0]);
 }
 
@@ -60,7 +62,7 @@ fn a_queue_is_a_pile_with_a_dot_for_each_request() {
     // The request in service doesn't wait.
     let waiting = player.world().queue_length(NodeId(0)) - 1;
 
-    assert_eq!(texts(&stage, "activity"), [format!("{waiting} waiting")]);
+    assert_shows(&stage, "S1", &format!("{waiting} waiting"));
     // Each dot begins with the path command `M`.
     let queue = find(&stage, "path", "queued").first().unwrap().element;
     assert_eq!(attribute(queue, "d").matches('M').count(), waiting);
@@ -82,10 +84,10 @@ fn notes_are_shown_beside_the_count_of_dots_that_have_a_write() {
         ..StageOptions::default()
     };
 
-    assert_eq!(
-        texts(&drawn(&player, &options), "labels"),
-        ["40 of 40 have x=1", "is slow", "is in a hurry"]
-    );
+    let stage = drawn(&player, &options);
+
+    assert_eq!(texts(&stage, "ground")[6..], ["40 of 40 have x = 1", "R7: is slow"]);
+    assert_eq!(texts(&stage, "labels"), ["is in a hurry", "R7"]);
 }
 
 #[test]
@@ -99,8 +101,10 @@ fn dots_that_are_cut_off_or_down_do_not_count_as_having_a_write() {
     ");
 
     assert_eq!(
-        texts(&drawn(&player, &StageOptions::default()), "labels"),
-        ["38 of 40 have x=1"]
+        texts(&drawn(&player, &StageOptions::default()), "ground")
+            .last()
+            .unwrap(),
+        "38 of 40 have x = 1"
     );
 }
 
@@ -130,8 +134,10 @@ fn dots_with_another_value_do_not_count_as_having_the_latest_write() {
     ");
 
     assert_eq!(
-        texts(&drawn(&player, &StageOptions::default()), "labels"),
-        ["1 of 40 have x=2"]
+        texts(&drawn(&player, &StageOptions::default()), "ground")
+            .last()
+            .unwrap(),
+        "1 of 40 have x = 2"
     );
 }
 

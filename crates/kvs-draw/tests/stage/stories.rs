@@ -1,26 +1,23 @@
-//! The still pictures of random play have no flaw, and show only what has happened.
+//! The pictures of random play have no flaw, and show only what has happened.
 
-use kvs_draw::stage::StageOptions;
-use kvs_draw::stage::story::{Snapshot, Story, lay_out};
+use kvs_draw::stage::{Places, Stage, StageOptions};
 use kvs_layout::{Item, LineKind, Panel, PanelKind, Sheet};
 use kvs_player::{Command, Player};
 use kvs_process::model::{KVSOperation, Key, Value};
 use kvs_process::process::NodeId;
 use kvs_process::random::{Choose, Stream, StreamPurpose};
-use kvs_process::time::{Span, Time};
+use kvs_process::time::Span;
 use kvs_sim::{Input, Links, TraceEvent};
 
 use crate::runs::run_on_page;
+use crate::support::catalog;
 
-const STORES: [&str; 9] = [
-    "local",
-    "replicated",
+/// These join the built-in stores.
+const VARIANTS: [&str; 5] = [
     "replicated replicas=2 values=lww",
-    "sharded",
+    "replicated replicas=30",
     "sharded-replicated shards=2 replicas=2 spares=0",
-    "raft",
-    "abd",
-    "smr",
+    "raft replicas=5",
     "primary-backup replicas=2",
 ];
 const WIDTHS: [f64; 5] = [320.0, 360.0, 480.0, 720.0, 1_000.0];
@@ -57,46 +54,46 @@ fn act_randomly(player: &mut Player, random: &mut Stream) {
     player.finish_seek();
 }
 
-/// Plays each store a few times, and calls `check` with the player at each stop.
-fn play_all_stores(mut check: impl FnMut(&str, &Player, Snapshot, bool)) {
+/// Plays each store twice, and calls `check` with the player at each stop. The places last for one run, and there is one
+/// for each of the [`WIDTHS`].
+fn play_all_stores(mut check: impl FnMut(&str, &Player, &[Places; 5])) {
     const STOPS: usize = 8;
-    for (seed, store) in (0..).zip(STORES.repeat(3)) {
+    let stores: Vec<&str> = catalog()
+        .stores()
+        .iter()
+        .map(|store| store.name)
+        .chain(VARIANTS)
+        .collect();
+    for (seed, store) in (0..).zip(stores.repeat(2)) {
         let mut random = Stream::new(seed, StreamPurpose::Workload);
         let mut player = run_on_page(&format!("zoo {store}\nrun 2s"));
+        let places = Default::default();
         for stop in 1..=STOPS {
             act_randomly(&mut player, &mut random);
-            let story = Story::new(player.recording(), Time::ZERO);
-            let snapshot = Snapshot::take(&player, &StageOptions::default(), &story);
-            let case = format!("{store}, seed {seed}, stop {stop}");
-            let snapshot = snapshot.unwrap_or_else(|| panic!("{case} has no arrangement"));
-            check(&case, &player, snapshot, stop == STOPS);
+            check(&format!("{store}, seed {seed}, stop {stop}"), &player, &places);
         }
     }
 }
 
 #[test]
 fn no_picture_of_random_play_has_a_flaw() {
-    let mut snapshots = Vec::new();
     let mut flaws = Vec::new();
-    let mut strips = 0;
 
-    play_all_stores(|case, _, snapshot, is_last| {
-        snapshots.push(snapshot);
-        if is_last {
-            for (width, sheets) in WIDTHS
-                .into_iter()
-                .filter_map(|width| Some((width, lay_out(&snapshots, width)?)))
-            {
-                strips += 1;
-                let found = sheets.iter().flat_map(Sheet::flaws).next();
-                flaws.extend(found.map(|flaw| format!("{case}, at {width} px: {flaw}")));
+    play_all_stores(|case, player, places| {
+        let live = StageOptions::for_free_play(player);
+        let paper = live.clone().for_paper();
+        for (width, places) in WIDTHS.into_iter().zip(places) {
+            for stage in [
+                Stage::within(places, player, &live, width, 440.0),
+                Stage::new(player, &paper, width, 0.0),
+            ] {
+                let first = stage.sheet().flaws().into_iter().next();
+                flaws.extend(first.map(|flaw| format!("{case}, at {width} px: {flaw}")));
             }
-            snapshots.clear();
         }
     });
 
     assert!(flaws.is_empty(), "{flaws:#?}");
-    assert!(strips > 70, "only {strips} strips have a layout");
 }
 
 fn cards_of(sheet: &Sheet) -> Vec<&Panel> {
@@ -122,6 +119,7 @@ fn is_true(kind: LineKind, has_head: bool, ends: [NodeId; 2], player: &Player) -
     let is_cut = world.is_cut(ends[0], ends[1]) && world.is_cut(ends[1], ends[0]);
     match kind {
         LineKind::Wall => true,
+        LineKind::Bar => world.is_cut(ends[0], ends[1]) && !is_cut,
         LineKind::Wire => !is_cut,
         LineKind::CutWire => is_cut,
         LineKind::FlyingArrow => world.unhandled().any(|envelope| [envelope.from, envelope.to] == ends),
@@ -138,12 +136,14 @@ fn is_true(kind: LineKind, has_head: bool, ends: [NodeId; 2], player: &Player) -
 fn each_wire_arrow_crash_and_value_is_true_of_the_run() {
     let mut arrows = 0;
 
-    play_all_stores(|case, player, snapshot, _| {
-        let Some(sheets) = lay_out(&[snapshot], 1_000.0) else {
+    play_all_stores(|case, player, _| {
+        let options = StageOptions::default().for_paper();
+        let sheet = Stage::new(player, &options, 1_000.0, 0.0).sheet();
+        let mut cards = cards_of(&sheet);
+        if cards.len() < player.config().servers as usize {
             return;
-        };
-        let sheet = &sheets[0];
-        let cards = cards_of(sheet);
+        }
+        cards.sort_by_key(|card| card.nodes[0]);
         let node_of = |card: &Panel| player.names().node(words_on(card)[0]).unwrap();
 
         for item in &sheet.items {
@@ -158,10 +158,10 @@ fn each_wire_arrow_crash_and_value_is_true_of_the_run() {
             let Some(server) = player.world().node(node).as_server() else {
                 continue;
             };
-            if !player.world().is_up(node) || server.hides_values() {
+            let shown = words_on(card).concat();
+            if !player.world().is_up(node) || server.hides_values() || shown.contains("more") {
                 continue;
             }
-            let shown = words_on(card).concat();
             for key in KEYS.map(|key| Key::new(key).unwrap()) {
                 let is_stored = server.storage().contains_key(&key);
                 for value in server.read(&key).values().unwrap_or_default() {
@@ -175,27 +175,4 @@ fn each_wire_arrow_crash_and_value_is_true_of_the_run() {
     });
 
     assert!(arrows > 200, "only {arrows} arrows");
-}
-
-#[test]
-fn a_lost_write_stays_lost_after_the_read_that_misses_it() {
-    let player = run_on_page(
-        "zoo local clients=2
-         Alice: put x=1  expect ok
-         crash Berlin
-         restart Berlin
-         Bob: get x  expect none",
-    );
-    let snapshot = Snapshot::take(
-        &player,
-        &StageOptions::default(),
-        &Story::new(player.recording(), Time::ZERO),
-    );
-
-    let sheets = lay_out(snapshot.as_slice(), 720.0).unwrap();
-
-    assert_eq!(
-        words_on(cards_of(&sheets[0])[0]),
-        ["Alice", "set x to 1", "lost", "although confirmed"]
-    );
 }

@@ -1,15 +1,17 @@
 //! The values on a server's card, each with what a merge or a shard map decides by.
 
+use kvs_draw::markup::Element;
+
 use super::{stage_after, stage_after_a_stale_read};
-use crate::picture::{find, texts};
+use crate::picture::{assert_shows, card, texts};
 
 #[test]
 fn each_server_shows_its_own_value_and_its_tag() {
     let stage = stage_after_a_stale_read();
 
-    assert_eq!(texts(&stage, "R1 values"), ["x = 2", "tag 2.1"]);
-    assert_eq!(texts(&stage, "R2 values"), ["x = 2", "tag 2.1"]);
-    assert_eq!(texts(&stage, "R3 values"), ["x = 1", "tag 1.1"]);
+    assert_shows(&stage, "R1", "x = 2 tag 2.1");
+    assert_shows(&stage, "R2", "x = 2 tag 2.1");
+    assert_shows(&stage, "R3", "x = 1 tag 1.1");
 }
 
 #[test]
@@ -17,8 +19,8 @@ fn value_has_the_color_of_its_writer_until_it_is_outdated() {
     let stage = stage_after_a_stale_read();
 
     // Hue 0 is the color of the first client.
-    assert_eq!(find(&stage, "tspan", "R1 values f-hue0")[0].element.text, "2");
-    assert_eq!(find(&stage, "tspan", "R3 values f-muted")[0].element.text, "1");
+    assert_eq!(texts(&stage, "R1 f-hue0"), ["2"]);
+    assert_eq!(texts(&stage, "R3 f-hue0"), [""; 0]);
 }
 
 #[test]
@@ -30,7 +32,7 @@ fn gossip_replica_shows_its_vector_clock() {
         ",
     );
 
-    assert_eq!(texts(&stage, "R2 values"), ["x = 1", "clock R2:1"]);
+    assert_shows(&stage, "R2", "x = 1 clock R2:1");
 }
 
 #[test]
@@ -43,11 +45,11 @@ fn gossip_replica_shows_a_deleted_key() {
         ",
     );
 
-    assert_eq!(texts(&stage, "R1 values")[0], "x = ✕ deleted");
+    assert_shows(&stage, "R1", "x = ✕ deleted");
 }
 
 #[test]
-fn card_leaves_out_all_siblings_of_a_key_rather_than_some() {
+fn card_has_all_siblings_of_each_key() {
     let stage = stage_after(
         "
         zoo replicated
@@ -58,13 +60,13 @@ fn card_leaves_out_all_siblings_of_a_key_rather_than_some() {
         ",
     );
 
-    let expected = ["x = a", "dot (R1, 1)", "and b", "dot (R1, 2)", "+2 more"];
-    assert_eq!(texts(&stage, "R1 values"), expected);
+    assert_shows(&stage, "R1", "x = a dot (R1, 1) and b dot (R1, 2)");
+    assert_shows(&stage, "R1", "cart = milk dot (R1, 1) and eggs dot (R1, 2)");
 }
 
-/// Lets two replicas on different sides of a wall each take a write, and returns what the first shows after the merge.
-fn after_merge(options: &str, first: &str, second: &str) -> Vec<String> {
-    let stage = stage_after(&format!(
+/// Lets two replicas on different sides of a wall each take a write, and draws them after the merge.
+fn after_merge(options: &str, first: &str, second: &str) -> Element {
+    stage_after(&format!(
         "
         zoo replicated replicas=2 {options}
         cut R1 | R2
@@ -75,23 +77,17 @@ fn after_merge(options: &str, first: &str, second: &str) -> Vec<String> {
         heal
         settle
         "
-    ));
-    [texts(&stage, "R1 values"), texts(&stage, "R1 activity")].concat()
+    ))
 }
 
 #[test]
 fn siblings_show_their_dots_and_that_their_writes_are_concurrent() {
-    let shown = after_merge("", "put x=a", "put x=b");
+    let stage = after_merge("", "put x=a", "put x=b");
 
-    assert_eq!(
-        shown,
-        [
-            "x = a",
-            "dot (R1, 1)",
-            "and b",
-            "dot (R2, 1)",
-            "neither writer saw the other"
-        ]
+    assert_shows(
+        &stage,
+        "R1",
+        "x = a dot (R1, 1) and b dot (R2, 1) neither writer saw the other",
     );
 }
 
@@ -105,7 +101,7 @@ fn siblings_from_one_replica_have_dots_and_no_clocks() {
         ",
     );
 
-    assert_eq!(texts(&stage, "R1 values note"), ["dot (R1, 1)", "dot (R1, 2)"]);
+    assert_shows(&stage, "R1", "x = a dot (R1, 1) and b dot (R1, 2)");
 }
 
 #[test]
@@ -122,44 +118,44 @@ fn writes_before_and_after_a_crash_have_different_dots() {
         ",
     );
 
-    assert_eq!(texts(&stage, "R2 values note"), ["dot (R1, 1)", "dot (R1′, 1)"]);
+    assert_shows(&stage, "R2", "x = a dot (R1, 1) and b dot (R1′, 1)");
 }
 
 #[test]
 fn equal_siblings_name_their_writers() {
-    let shown = after_merge("", "put x=1", "put x=1");
+    let stage = after_merge("", "put x=1", "put x=1");
 
-    assert_eq!(shown[..4], ["x = 1", "by C1, dot (R1,1)", "and 1", "by C2, dot (R2,1)"]);
+    assert_shows(&stage, "R1", "x = 1 by C1, dot (R1,1) and 1 by C2, dot (R2,1)");
 }
 
 #[test]
 fn a_dom_pair_shows_its_set_and_its_one_clock() {
-    let shown = after_merge("values=dom-pair", "put x=a", "put x=b");
+    let stage = after_merge("values=dom-pair", "put x=a", "put x=b");
 
-    assert_eq!(shown, ["x = {a, b}", "clock R1:1 R2:1"]);
+    assert_shows(&stage, "R1", "x = a, b clock R1:1 R2:1");
 }
 
 #[test]
 fn a_deleted_dom_pair_keeps_its_clock() {
-    let shown = after_merge("values=dom-pair", "delete x", "delete x");
+    let stage = after_merge("values=dom-pair", "delete x", "delete x");
 
-    assert_eq!(shown, ["x = ✕ deleted", "clock R1:1 R2:1"]);
+    assert_shows(&stage, "R1", "x = ✕ deleted clock R1:1 R2:1");
 }
 
 #[test]
 fn a_counter_shows_the_count_of_each_replica() {
-    let shown = after_merge("values=counter", "add 1", "add 1");
+    let stage = after_merge("values=counter", "add 1", "add 1");
 
-    assert_eq!(shown[..2], ["counter = 2", "R1 +1, R2 +1"]);
+    assert_shows(&stage, "R1", "counter = 2 R1 +1, R2 +1");
 }
 
 #[test]
 fn the_last_write_shows_its_timestamp() {
-    let shown = after_merge("values=lww", "put x=a", "put x=b");
+    let stage = after_merge("values=lww", "put x=a", "put x=b");
 
-    assert_eq!(shown[0], "x = b");
+    let shown = card(&stage, "R1");
     assert!(
-        shown[1].contains("at 1.0"),
+        shown.contains("x = b written at 1.0"),
         "the second write is from the second second: {shown:?}"
     );
 }
@@ -175,8 +171,8 @@ fn replicas_that_disagree_say_whose_timestamp_is_later() {
         ",
     );
 
-    assert!(texts(&stage, "R1 values note")[0].starts_with("earlier"));
-    assert!(texts(&stage, "R2 values note")[0].starts_with("later"));
+    assert!(card(&stage, "R1").contains("x = a earlier"));
+    assert!(card(&stage, "R2").contains("x = b later"));
 }
 
 #[test]
@@ -188,11 +184,8 @@ fn a_shard_says_why_the_latest_key_is_its_own() {
         ",
     );
 
-    let notes = texts(&stage, "values note");
-    assert!(
-        matches!(&notes[..], [note] if note.starts_with("hash mod 3 = ")),
-        "{notes:?}"
-    );
+    let cards = texts(&stage, "server").join(" ");
+    assert_eq!(cards.matches("hash mod 3 = ").count(), 1, "{cards}");
 }
 
 #[test]
@@ -206,8 +199,8 @@ fn a_crashed_shard_says_that_the_latest_key_is_its_own() {
         ",
     );
 
-    assert_eq!(texts(&stage, "S3 owner"), ["“cart” hashes here"]);
-    assert_eq!(texts(&stage, "S2 owner"), [""; 0]);
+    assert_shows(&stage, "S3", "“cart” hashes here");
+    assert!(!card(&stage, "S2").contains("hashes"));
 }
 
 #[test]
@@ -219,7 +212,7 @@ fn versioned_store_shows_the_version_of_a_value() {
         ",
     );
 
-    assert_eq!(texts(&stage, "values").join(" "), "x = 1 v1");
+    assert_shows(&stage, "S1", "x = 1 v1");
 }
 
 #[test]
@@ -232,6 +225,6 @@ fn a_shard_without_the_latest_key_says_that_it_would_be_there() {
         ",
     );
 
-    assert_eq!(texts(&stage, "S3 activity"), ["“cart” hashes here"]);
-    assert_eq!(texts(&stage, "S2 activity"), [""; 0]);
+    assert_shows(&stage, "S3", "“cart” hashes here");
+    assert!(!card(&stage, "S2").contains("hashes"));
 }

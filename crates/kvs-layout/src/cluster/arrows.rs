@@ -4,15 +4,20 @@ use kurbo::{Point, Rect, Vec2};
 
 use super::content::{Message, MessageState};
 use super::walls::Crossing;
-use crate::{Line, LineKind};
+use crate::geometry::{length, parts, span_in, touches, walk};
+use crate::{Hue, Line, LineKind};
 
 /// How far two opposite arrows run from the middle of their wire.
-const LANE: f64 = 4.0;
+pub(super) const LANE: f64 = 4.0;
 /// The distances at which an arrow stops in front of a card, and at which a lost one has its cross.
 const HEAD_DISTANCE: f64 = 2.0;
 const CROSS_DISTANCE: f64 = 9.0;
 /// The same for a message that hasn't arrived yet.
 const FLYING_DISTANCE: f64 = 8.0;
+/// Half the length of the bar of a one-way cut.
+const BAR_REACH: f64 = 8.0;
+/// The distance between the places at which that bar is tried.
+const BAR_STEP: f64 = 3.0;
 
 /// The way of a message along its wire.
 pub(super) struct Way {
@@ -27,12 +32,18 @@ impl Way {
         Self { points, stop: None }
     }
 
-    /// Lets the way begin or end at the lower edge of a note that hangs over its door.
+    /// Lets the way begin or end at the edge of a note that hangs over its door.
     pub(super) fn avoid(&mut self, note: Rect) {
+        self.leave(note.inflate(CROSS_DISTANCE, 0.0));
+    }
+
+    /// Cuts off an end that lies in an area.
+    fn leave(&mut self, area: Rect) {
         let last = self.points.len() - 1;
-        for index in [0, last] {
-            if note.inflate(CROSS_DISTANCE, 0.0).contains(self.points[index]) {
-                self.points[index].y = note.y1;
+        for (end, next) in [(0, 1), (last, last - 1)] {
+            let part = kurbo::Line::new(self.points[end], self.points[next]);
+            if let Some(span) = span_in(part, area).filter(|span| span.end < 1.0) {
+                self.points[end] = part.p0.lerp(part.p1, span.end);
             }
         }
     }
@@ -53,13 +64,22 @@ impl Way {
     }
 
     /// Moves the way aside, for another in the opposite direction: downward on the left, and rightward above.
-    pub(super) fn keep_to_lane(&mut self) {
-        let asides: Vec<Vec2> = self.points.windows(2).map(|ends| direction(ends[0], ends[1])).collect();
-        for (index, way) in asides.into_iter().enumerate() {
+    /// It still begins and ends at the edges of its two `cards`.
+    pub(super) fn keep_to_lane(&mut self, cards: [Rect; 2]) {
+        let directions: Vec<Vec2> = parts(&self.points).map(|part| direction(part.p0, part.p1)).collect();
+        for (index, way) in directions.into_iter().enumerate() {
+            let is_slanted = way.x.abs().min(way.y.abs()) > 0.01;
+            let aside = if is_slanted {
+                way.turn_90()
+            } else {
+                -Vec2::new(way.y, way.x)
+            };
             for point in &mut self.points[index..=index + 1] {
-                *point -= LANE * Vec2::new(way.y, way.x);
+                *point += LANE * aside;
             }
         }
+        self.leave(cards[0]);
+        self.leave(cards[1]);
     }
 
     /// Returns the arrow, and the place of its cross if the message is lost.
@@ -90,12 +110,34 @@ impl Way {
     }
 }
 
-/// Returns the unit vector along a level or upright part of a wire.
+/// Returns the mark of a cut from one node to another: the head of an arrow that runs into a bar. It is as near to the
+/// way's end as the `cards` allow.
+pub(super) fn bar_at_door(way: &Way, nodes: [usize; 2], cards: &[Rect]) -> Option<[Line; 2]> {
+    let mut backward = way.points.clone();
+    backward.reverse();
+    let mark_at = |distance: f64| {
+        let (at, outward) = walk(&backward, distance);
+        let across = BAR_REACH * outward.turn_90();
+        [[at - across, at + across], [at + 11.0 * outward, at + 3.0 * outward]]
+    };
+    let is_free = |mark: &[[Point; 2]; 2]| cards.iter().all(|card| mark.iter().all(|part| !touches(part, *card)));
+    let distances = (1..).map(|step| f64::from(step) * BAR_STEP);
+    let mut marks = distances
+        .take_while(|distance| *distance < length(&backward))
+        .map(mark_at);
+    let [bar, head] = marks.find(is_free)?;
+
+    let line = |points: [Point; 2], has_head| Line {
+        kind: LineKind::Bar,
+        points: points.into(),
+        hue: Hue::Bad,
+        nodes: nodes.into(),
+        has_head,
+    };
+    Some([line(bar, false), line(head, true)])
+}
+
+/// Returns the unit vector from one point to another, or 0 if they are the same.
 fn direction(from: Point, to: Point) -> Vec2 {
-    let step = to - from;
-    if step.x.abs() > step.y.abs() {
-        Vec2::new(step.x.signum(), 0.0)
-    } else {
-        Vec2::new(0.0, step.y.signum())
-    }
+    (to - from) / from.distance(to).max(f64::EPSILON)
 }

@@ -1,4 +1,6 @@
 //! Measures and fills cards. A card is a stack of slots, each as high as the most that it holds at any moment.
+//!
+//! The status and the buttons stand at the bottom. An unforeseen content closes the gaps between the slots.
 
 use kurbo::{Point, Rect, Size, Vec2};
 
@@ -8,8 +10,12 @@ use crate::{Block, Hue, Item, Panel, PanelKind, TypeScale, longest};
 
 /// The room between two slots.
 const GAP: f64 = 3.0;
+/// The room beside a title that is all that a narrow card has.
+const TIGHT_PADDING: f64 = 4.0;
 /// The room around the buttons of a person.
 const BUTTON_GAP: f64 = 5.0;
+/// A card doesn't ask for more width than this to have its buttons side by side.
+const BUTTON_ROW_WIDTH_MAX: f64 = 165.0;
 /// How far a handle reaches into the padding of its card.
 const HANDLE_OVERHANG: f64 = 4.0;
 /// How much of a note covers the edge of its card.
@@ -18,12 +24,12 @@ const NOTE_TUCK: f64 = 5.0;
 pub(super) const ROOMY_TYPE_WIDTH_MIN: f64 = 120.0;
 
 /// The measures of a node's card at one width.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(super) struct CardShape {
     node: usize,
     /// The room between the outline and the content.
     padding: Vec2,
-    /// The heights of the title, the slots, the status and the buttons.
+    /// The heights of the title and the slots.
     heights: Vec<f64>,
     /// The room that the card needs, without its note.
     pub(super) size: Size,
@@ -37,58 +43,93 @@ pub(super) struct CardShape {
     pub(super) is_bare: bool,
 }
 
+/// The content of a card, set at its width.
+struct Parts {
+    /// The title and the slots.
+    upper: Vec<Block>,
+    /// The status and the buttons.
+    lower: Block,
+}
+
 impl CardShape {
     /// Measures a card that has these contents in turn. `top` is the padding that all cards of a picture share.
     pub(super) fn new(node: usize, contents: &[&Card], width: f64, top: f64, typesetter: &Typesetter) -> Self {
         let slot_count = contents.iter().map(|card| card.slots.len()).max().unwrap_or(0);
+        let is_bare = contents.iter().all(|card| card.has_only_title());
+        let is_tight = is_bare && !typesetter.scale.is_roomy() && contents.iter().all(|card| card.handle.is_none());
         let mut shape = Self {
             node,
-            padding: Vec2::new(padding_for(typesetter.scale).x, top),
-            heights: vec![0.0; slot_count + 3],
+            padding: Vec2::new(
+                if is_tight {
+                    TIGHT_PADDING
+                } else {
+                    padding_for(typesetter.scale).x
+                },
+                top,
+            ),
+            heights: vec![0.0; slot_count + 1],
             size: Size::new(width, 0.0),
-            least_width: 0.0,
-            natural_width: 0.0,
-            below: 0.0,
-            is_bare: false,
+            is_bare,
+            ..Self::default()
         };
+        let mut all_parts = Vec::new();
         for card in contents {
             let parts = shape.set(card, typesetter);
-            for (height, part) in shape.heights.iter_mut().zip(&parts) {
+            for (height, part) in shape.heights.iter_mut().zip(&parts.upper) {
                 *height = height.max(part.size.height);
             }
+            let blocks = || parts.upper.iter().chain([&parts.lower]);
             let sides = 2.0 * shape.padding.x;
-            let least = longest(parts.iter().map(|part| part.least_width));
-            let natural = longest(parts.iter().map(|part| part.size.width));
-            shape.least_width = shape.least_width.max(least + sides);
-            shape.natural_width = shape.natural_width.max(natural + sides);
+            shape.least_width = shape
+                .least_width
+                .max(longest(blocks().map(|part| part.least_width)) + sides);
+            shape.natural_width = shape
+                .natural_width
+                .max(longest(blocks().map(|part| part.size.width)) + sides);
             if let Some(note) = shape.note(card, typesetter) {
                 shape.least_width = shape.least_width.max(note.least_width);
                 shape.below = shape.below.max(note.size.height - NOTE_TUCK);
             }
+            all_parts.push(parts);
         }
-        shape.size.height = shape.top_of(shape.heights.len()) - GAP + top;
-        shape.is_bare = shape.heights[1..].iter().all(|height| *height == 0.0);
+        shape.size.height = longest(all_parts.iter().map(|parts| shape.stack(parts, &shape.heights).1));
         shape
+    }
+
+    /// Whether a content fits the card in this area, without breaking a word that a wider card would keep whole.
+    pub(super) fn holds(&self, card: &Card, area: Rect, typesetter: &Typesetter) -> bool {
+        let parts = self.set(card, typesetter);
+        let least_width = longest(parts.upper.iter().chain([&parts.lower]).map(|part| part.least_width));
+        let note = self.note(card, typesetter);
+        self.stack(&parts, &[]).1 <= area.height()
+            && least_width + 2.0 * self.padding.x <= area.width().max(self.least_width)
+            && note.is_none_or(|note| note.size.height - NOTE_TUCK <= self.below)
     }
 
     /// Draws the card and its note. The area may be higher than the card needs.
     pub(super) fn draw(&self, card: &Card, area: Rect, typesetter: &Typesetter) -> Vec<Item> {
-        let spare = area.height() - self.size.height;
-        let status = self.heights.len() - 2;
+        let parts = self.set(card, typesetter);
+        let (mut tops, mut height) = self.stack(&parts, &self.heights);
+        if height > area.height() {
+            (tops, height) = self.stack(&parts, &[]);
+        }
+
         let mut children = Vec::new();
-        for (index, part) in self.set(card, typesetter).into_iter().enumerate() {
+        let drop = if self.is_bare {
+            (area.height() - height) / 2.0
+        } else {
+            0.0
+        };
+        for (part, top) in parts.upper.into_iter().zip(tops) {
             let left = if self.is_bare && card.handle.is_none() {
                 (area.width() - part.size.width) / 2.0
             } else {
                 self.padding.x
             };
-            let drop = match index {
-                _ if self.is_bare => spare / 2.0,
-                _ if index >= status => spare + self.heights[index] - part.size.height,
-                _ => 0.0,
-            };
-            children.extend(part.at(area.origin() + (left, self.top_of(index) + drop)));
+            children.extend(part.at(area.origin() + (left, top + drop)));
         }
+        let lower_top = area.y1 - self.padding.y - parts.lower.size.height - drop;
+        children.extend(parts.lower.at(Point::new(area.x0 + self.padding.x, lower_top)));
 
         let mut items = vec![Item::Panel(Panel {
             kind: if card.is_down {
@@ -119,21 +160,36 @@ impl CardShape {
         Some(typesetter.note(self.node, card.note.as_ref()?, self.size.width))
     }
 
-    fn top_of(&self, part: usize) -> f64 {
-        let used = self.heights[..part].iter().filter(|height| **height > 0.0);
-        self.padding.y + used.map(|height| height + GAP).sum::<f64>()
+    /// Returns the top of each upper part, and the height of the card. Each part takes at least its `reserved` height,
+    /// unless no other follows it.
+    fn stack(&self, parts: &Parts, reserved: &[f64]) -> (Vec<f64>, f64) {
+        let mut tops = Vec::new();
+        let mut next = self.padding.y;
+        let mut bottom = next;
+        for (index, part) in parts.upper.iter().enumerate() {
+            tops.push(next);
+            if part.size.height > 0.0 {
+                bottom = next + part.size.height;
+            }
+            let height = part.size.height.max(reserved.get(index).copied().unwrap_or(0.0));
+            next += if height > 0.0 { height + GAP } else { 0.0 };
+        }
+        if parts.lower.size.height > 0.0 {
+            bottom += GAP + parts.lower.size.height;
+        }
+        (tops, bottom + self.padding.y)
     }
 
-    /// Returns a block for each of the `heights`.
-    fn set(&self, card: &Card, typesetter: &Typesetter) -> Vec<Block> {
+    fn set(&self, card: &Card, typesetter: &Typesetter) -> Parts {
         let room = self.size.width - 2.0 * self.padding.x;
         let set_rows = |rows: &Vec<Row>| Block::stack(rows.iter().map(|row| typesetter.row(row, room)).collect(), 0.0);
-        let mut parts = vec![self.set_title(card, room, typesetter)];
-        parts.extend(card.slots.iter().map(set_rows));
-        parts.resize(self.heights.len() - 2, Block::default());
-        parts.push(set_rows(&card.status));
-        parts.push(set_buttons(&card.buttons, room, typesetter));
-        parts
+        let mut upper = vec![self.set_title(card, room, typesetter)];
+        upper.extend(card.slots.iter().map(set_rows));
+        let lower = vec![set_rows(&card.status), set_buttons(&card.buttons, room, typesetter)];
+        Parts {
+            upper,
+            lower: Block::stack(lower, GAP),
+        }
     }
 
     fn set_title(&self, card: &Card, room: f64, typesetter: &Typesetter) -> Block {
@@ -180,13 +236,17 @@ fn set_buttons(buttons: &[Button], room: f64, typesetter: &Typesetter) -> Block 
         .map(|button| typesetter.button(button, f64::INFINITY))
         .collect();
     let needed = natural.iter().map(|button| button.size.width + BUTTON_GAP).sum::<f64>() - BUTTON_GAP;
-    if needed > room || !room.is_finite() {
+    if needed > if room.is_finite() { room } else { BUTTON_ROW_WIDTH_MAX } {
         let stacked = buttons.iter().map(|button| typesetter.button(button, room));
         return Block::stack(stacked.collect(), BUTTON_GAP);
     }
 
     let mut row = Block::default();
-    let spare = (room - needed) / buttons.len() as f64;
+    let spare = if room.is_finite() {
+        (room - needed) / buttons.len() as f64
+    } else {
+        0.0
+    };
     for (button, natural) in buttons.iter().zip(natural) {
         let left = if row.items.is_empty() {
             0.0
@@ -195,6 +255,7 @@ fn set_buttons(buttons: &[Button], room: f64, typesetter: &Typesetter) -> Block 
         };
         let wide = typesetter.button(button, natural.size.width + spare);
         row.size = Size::new(left + wide.size.width, row.size.height.max(wide.size.height));
+        row.least_width = row.least_width.max(wide.least_width);
         row.items.extend(wide.at(Point::new(left, 0.0)));
     }
     row

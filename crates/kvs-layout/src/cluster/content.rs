@@ -2,24 +2,15 @@
 
 use crate::{Hue, Icon, Style};
 
-/// The nodes and links of a picture, and all moments that it has to have room for.
+/// The nodes of a picture, and all moments that it has to have room for.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Cluster {
     /// The people and servers, each from left to right unless the wires suggest another order.
-    pub nodes: Vec<Node>,
-    /// The pairs of nodes that talk to each other. At most one of a pair is a person.
-    pub links: Vec<[usize; 2]>,
+    pub nodes: Vec<NodeKind>,
+    /// Whether the servers keep their order, whatever the wires suggest.
+    pub is_ordered: bool,
     /// At least one moment.
     pub moments: Vec<Moment>,
-}
-
-/// A person or a server.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Node {
-    /// The name with which a cut of one direction is listed.
-    pub name: String,
-    /// Decides about the node's row.
-    pub kind: NodeKind,
 }
 
 /// The part that a node plays.
@@ -41,12 +32,16 @@ pub enum NodeKind {
 pub struct Moment {
     /// A card for each node.
     pub cards: Vec<Card>,
+    /// The pairs of nodes whose link is drawn even without a message. At most one of a pair is a person.
+    pub links: Vec<[usize; 2]>,
     /// Each sender and receiver between which nothing gets through.
     pub cuts: Vec<[usize; 2]>,
     /// At most one message for each direction of a link.
     pub messages: Vec<Message>,
     /// At most one button for each link.
     pub link_buttons: Vec<LinkButton>,
+    /// Short texts below the cluster, such as the entries of a legend.
+    pub remarks: Vec<Row>,
 }
 
 /// The content of a node's card.
@@ -80,6 +75,8 @@ pub enum Piece {
     Icon(Icon, Hue),
     /// The place of a value that isn't there.
     Blank,
+    /// The place of a clock's face, which the caller paints.
+    Dial,
     /// A small box.
     Chip(Chip),
 }
@@ -108,10 +105,10 @@ pub struct Button {
     pub hue: Hue,
 }
 
-/// A button on the wire between two servers. It is left out if it would seem to belong to another link, too.
+/// A button on a link. It is left out if it would seem to belong to another link, too.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkButton {
-    /// The two servers.
+    /// The two nodes.
     pub link: [usize; 2],
     /// Its icon and its label.
     pub button: Button,
@@ -124,7 +121,7 @@ pub struct Message {
     pub from: usize,
     /// The receiver.
     pub to: usize,
-    /// The words on its pill.
+    /// The words on its pill. Without any, the message is only an arrow.
     pub label: String,
     /// The color of its pill and its arrow.
     pub hue: Hue,
@@ -155,20 +152,24 @@ impl Cluster {
     }
 
     pub(super) fn is_person(&self, node: usize) -> bool {
-        self.nodes[node].kind == NodeKind::Person
-    }
-
-    /// Returns the other ends of a node's links.
-    pub(super) fn neighbors(&self, node: usize) -> Vec<usize> {
-        let own = self.links.iter().filter(|link| link.contains(&node));
-        own.flatten().copied().filter(|other| *other != node).collect()
+        self.nodes[node] == NodeKind::Person
     }
 
     /// Returns the different contents that a node's card has.
     pub(super) fn cards_of(&self, node: usize) -> Vec<&Card> {
-        let mut cards: Vec<&Card> = self.moments.iter().map(|moment| &moment.cards[node]).collect();
-        cards.dedup();
+        let mut cards: Vec<&Card> = Vec::new();
+        for card in self.moments.iter().map(|moment| &moment.cards[node]) {
+            if !cards.contains(&card) {
+                cards.push(card);
+            }
+        }
         cards
+    }
+}
+
+impl Card {
+    pub(super) fn has_only_title(&self) -> bool {
+        self.buttons.is_empty() && self.slots.iter().flatten().chain(&self.status).all(Vec::is_empty)
     }
 }
 
@@ -195,9 +196,9 @@ impl Moment {
         self.cuts.contains(&[one, other]) && self.cuts.contains(&[other, one])
     }
 
-    /// Returns all texts that a picture of this moment must have.
+    /// Returns the texts of the cards and the remarks.
     pub(super) fn texts(&self) -> Vec<String> {
-        let mut texts: Vec<String> = self.messages.iter().map(|message| message.label.clone()).collect();
+        let mut texts: Vec<String> = self.remarks.iter().flat_map(|row| texts_of(row)).collect();
         for card in &self.cards {
             let rows = card.slots.iter().flatten().chain(&card.status);
             texts.extend(rows.chain([&card.title]).flat_map(|row| texts_of(row)));
@@ -212,7 +213,7 @@ fn texts_of(row: &[Piece]) -> Vec<String> {
     let texts = row.iter().flat_map(|piece| match piece {
         Piece::Words(words, _) => vec![words.clone()],
         Piece::Chip(chip) => texts_of(&chip.row),
-        Piece::Icon(..) | Piece::Blank => Vec::new(),
+        Piece::Icon(..) | Piece::Blank | Piece::Dial => Vec::new(),
     });
     texts.collect()
 }
@@ -220,4 +221,10 @@ fn texts_of(row: &[Piece]) -> Vec<String> {
 /// Whether two pairs have the same nodes, in any order.
 pub(super) fn is_same_link([one, other]: [usize; 2], link: [usize; 2]) -> bool {
     link == [one, other] || link == [other, one]
+}
+
+/// Returns the other ends of a node's links.
+pub(super) fn neighbors(node: usize, links: &[[usize; 2]]) -> Vec<usize> {
+    let own = links.iter().filter(|link| link.contains(&node));
+    own.flatten().copied().filter(|other| *other != node).collect()
 }

@@ -1,128 +1,142 @@
-//! Chooses a plan for a cluster, and gives everything its place.
+//! The places of a cluster, and the ways to arrange it.
 
-use kurbo::Size;
+use std::cell::RefCell;
+use std::collections::BTreeMap;
 
-use super::card::padding_for;
-use super::content::{Cluster, Moment, Piece};
-use super::pieces::Typesetter;
-use super::plans::Planner;
-use super::seating::{Fit, Seating, Typesetters};
-use super::walls::Walls;
+use kurbo::{Point, Rect, Size};
+
+use super::content::{Button, Moment};
+use super::seating::Seating;
+use super::typesetters::Typesetters;
 use super::wiring::Wiring;
-use super::{rests, rows};
-use crate::{Block, Hue, Icon, Style, TypeScale, longest};
+use crate::{Block, Hue, PanelKind};
 
-/// A picture of at least this width has the roomy type scale.
-const ROOMY_WIDTH_MIN: f64 = 600.0;
-/// No card is narrower than this.
-const CARD_WIDTH_MIN: f64 = 88.0;
-/// A narrower picture is laid out at this width.
-const WIDTH_MIN: f64 = 240.0;
+/// The room around the cards, which is enough for a wall.
+pub(super) const MARGIN: f64 = 14.0;
+
+/// A way to arrange the cards of a cluster.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Arrangement {
+    /// Each of these links gets a wire of its own, with places for its messages. That takes a small cluster.
+    Wires(Vec<[usize; 2]>),
+    /// The servers stand in a ring, in this order.
+    Ring(Vec<usize>),
+    /// The servers stand in these ranks, such as one for each role. This suits any cluster.
+    Ranks(Vec<Vec<usize>>),
+    /// The servers are only dots. This suits any cluster, too.
+    Dots,
+}
+
+/// How the links run that have no wire.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Routing {
+    /// Level and upright, apart from all wires.
+    BetweenWires,
+    /// Level and upright, in lanes that they share. Requests flow to the right, or else downward.
+    InLanes { flows_right: bool },
+    /// Straight, unless a card is in the way.
+    Straight,
+}
+
+/// The room for a picture, in pixels.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Room {
+    /// The width of the picture.
+    pub width: f64,
+    /// A lower picture is stretched to this height.
+    pub height_min: f64,
+    /// A picture is only higher than this if no arrangement is low enough.
+    pub height_max: f64,
+}
 
 /// The places of all cards, wires and messages of a cluster, at one width.
 #[derive(Clone, Debug)]
 pub struct ClusterLayout {
-    pub(super) names: Vec<String>,
     pub(super) typesetters: Typesetters,
     pub(super) seating: Seating,
     pub(super) wiring: Wiring,
+    pub(super) routing: Routing,
+    /// The ways that the router has found so far.
+    pub(super) found_ways: RefCell<BTreeMap<[usize; 2], Vec<Point>>>,
     /// The heights at which a level wall can stand.
     pub(super) levels: Vec<f64>,
     /// The size of the largest button on a link.
     pub(super) gate: Size,
-    /// The room around the cards, above and below.
-    pub(super) margin: f64,
-    /// The height without the list of cuts.
+    /// The height without the remarks below the cluster.
     pub(super) stage_height: f64,
-    /// The room for that list.
-    footer_height: f64,
+    /// The room for those remarks.
+    pub(super) footer_height: f64,
+    /// The height before the picture was stretched.
+    pub(super) least_height: f64,
+    pub(super) arrangement: usize,
 }
 
 impl ClusterLayout {
-    /// Lays out a cluster that has at least one server. `font_size` is that of the smallest type.
-    ///
-    /// Returns `None` if the links can't be told apart at this width, because they would have to share their wires.
-    pub fn new(cluster: &Cluster, width: f64, font_size: f64) -> Option<Self> {
-        let width = width.max(WIDTH_MIN);
-        let scale = TypeScale::new(font_size, width >= ROOMY_WIDTH_MIN);
-        let typesetters = Typesetters {
-            usual: Typesetter::new(cluster, scale),
-            compact: Typesetter::new(cluster, scale.compact()),
-        };
-        let (mut seating, mut wiring) = choose_plan(cluster, &typesetters, width)?;
-
-        let buttons = cluster.moments.iter().flat_map(|moment| &moment.link_buttons);
-        let sizes = buttons.map(|on_link| typesetters.usual.handle(&on_link.button, &on_link.link).size);
-        let gate = sizes.fold(Size::ZERO, Size::max);
-        let margin = padding_for(scale).x + 4.0;
-        let heights = rows::place(&mut seating, &mut wiring, margin, gate);
-        wiring.route(&seating, &heights.levels, gate);
-
-        let mut layout = Self {
-            names: cluster.nodes.iter().map(|node| node.name.clone()).collect(),
-            typesetters,
-            seating,
-            wiring,
-            levels: heights.levels,
-            gate,
-            margin,
-            stage_height: (heights.bottom + margin).ceil(),
-            footer_height: 0.0,
-        };
-        let footers = cluster.moments.iter().map(|moment| layout.footer(moment));
-        let footer = longest(footers.map(|footer| footer.size.height));
-        layout.footer_height = if footer > 0.0 { footer + margin / 2.0 } else { 0.0 };
-        Some(layout)
-    }
-
     /// Returns the size of the picture, which is the same at all moments.
     pub fn size(&self) -> Size {
         Size::new(self.seating.width, self.stage_height + self.footer_height)
     }
 
-    pub(super) fn walls(&self, moment: &Moment) -> Walls {
-        let size = Size::new(self.seating.width, self.stage_height);
-        Walls::new(moment, &self.seating, &self.wiring, &self.levels, self.gate, size)
+    /// Returns the height that the content needs.
+    pub fn least_height(&self) -> f64 {
+        self.least_height
     }
 
-    /// Lists the links that are cut in only one direction, which a wall can't show.
-    pub(super) fn footer(&self, moment: &Moment) -> Block {
-        let is_one_way = |cut: &&[usize; 2]| self.wiring.between(**cut).is_some() && !moment.is_cut(**cut);
-        let describe = |[from, to]: &[usize; 2]| format!("{} → {}", self.names[*from], self.names[*to]);
-        let cuts: Vec<String> = moment.cuts.iter().filter(is_one_way).map(describe).collect();
-        if cuts.is_empty() {
-            return Block::default();
-        }
-        let list = Piece::Words(cuts.join(", "), Style::LABEL.in_hue(Hue::Bad));
-        let room = self.seating.width - 2.0 * self.margin;
-        self.typesetters
-            .usual
-            .row(&[Piece::Icon(Icon::Scissors, Hue::Bad), list], room)
+    /// Returns the index of the arrangement that was chosen.
+    pub fn arrangement(&self) -> usize {
+        self.arrangement
+    }
+
+    /// Returns the outline of a node's card or dot.
+    pub fn area_of(&self, node: usize) -> Rect {
+        self.seating.cards[node].area
+    }
+
+    /// Like [`area_of`](Self::area_of), with the room for the node's note.
+    pub fn footprint_of(&self, node: usize) -> Rect {
+        self.seating.cards[node].footprint()
+    }
+
+    /// Whether the cards and the remarks of a moment fit their places. Those of a `known` moment are taken to fit.
+    pub fn has_room_for(&self, moment: &Moment, known: Option<&Moment>) -> bool {
+        let holds = self.seating.solid_cards().all(|seated| {
+            let card = &moment.cards[seated.seat.node];
+            let typesetter = self.typesetters.for_card(seated.area.width());
+            known.is_some_and(|known| known.cards[seated.seat.node] == *card)
+                || seated.shape.holds(card, seated.area, typesetter)
+        });
+        holds && footer(moment, &self.typesetters, self.seating.width).size.height <= self.footer_height
+    }
+
+    /// Sets a pill that the caller places itself, such as that of a moving message.
+    pub fn pill(&self, words: &str, kind: PanelKind, hue: Hue, room: f64) -> Block {
+        self.typesetters.usual.capsule(words, kind, hue, room, &[])
+    }
+
+    /// Sets a small button that the caller places itself.
+    pub fn handle(&self, button: &Button) -> Block {
+        self.typesetters.usual.handle(button, &[])
+    }
+
+    /// Returns the area without the remarks.
+    pub(super) fn stage(&self) -> Rect {
+        Size::new(self.seating.width, self.stage_height).to_rect()
+    }
+
+    /// Returns the places that are kept for messages and for the buttons of links.
+    pub(super) fn rests_and_gates(&self) -> Vec<Rect> {
+        let rests = self.wiring.ports.iter().map(|port| port.rest);
+        let gates = self.wiring.wires.iter().filter_map(|wire| wire.gate);
+        let gates = gates.map(|middle| Rect::from_center_size(middle, self.gate));
+        rests.chain(gates).filter(|area| area.area() > 0.0).collect()
     }
 }
 
-/// Returns the first clear plan in which no word breaks, or else the last one in which only long words do.
-fn choose_plan(cluster: &Cluster, typesetters: &Typesetters, width: f64) -> Option<(Seating, Wiring)> {
-    let nodes = 0..cluster.nodes.len();
-    let unwrapped: Vec<_> = nodes
-        .map(|node| typesetters.measure(cluster, node, f64::INFINITY))
-        .collect();
-    let mut last_clear = None;
-    for plan in Planner::new(cluster, &typesetters.usual, &unwrapped, width).plans() {
-        if plan.rows.iter().flatten().any(|seat| seat.width < CARD_WIDTH_MIN) {
-            continue;
-        }
-        let seating = Seating::new(cluster, plan, typesetters, width);
-        let mut wiring = Wiring::new(cluster, &seating);
-        if !wiring.is_clear(&seating) {
-            continue;
-        }
-        let pills = rests::measure(cluster, &seating, &mut wiring, &typesetters.usual);
-        match pills.min(seating.fit()) {
-            Fit::Whole => return Some((seating, wiring)),
-            Fit::BreaksLongWords => last_clear = Some((seating, wiring)),
-            Fit::Cramped => {}
-        }
+/// Sets the remarks of a moment, with the margin below them.
+pub(super) fn footer(moment: &Moment, typesetters: &Typesetters, width: f64) -> Block {
+    let mut footer = typesetters.usual.side_by_side(&moment.remarks, width - 2.0 * MARGIN);
+    if footer.size.height > 0.0 {
+        footer.size.height += MARGIN / 2.0;
     }
-    last_clear
+    footer
 }

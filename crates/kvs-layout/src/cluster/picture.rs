@@ -1,75 +1,100 @@
 //! Fills the places of a layout with one moment.
 
-use kurbo::{Point, Rect};
+use kurbo::{Point, Rect, Size};
 
-use super::arrows::Way;
-use super::content::{Message, MessageState, Moment};
-use super::layout::ClusterLayout;
+use super::arrows::{LANE, Way, bar_at_door};
+use super::content::{Message, MessageState, Moment, is_same_link};
+use super::layout::{ClusterLayout, footer};
+use super::links::Link;
 use super::rests;
 use super::seating::SeatedCard;
 use super::walls::{Crossing, Walls};
 use super::wiring::{Course, Wire};
+use crate::geometry::{length, touches, walk};
 use crate::{Block, Hue, Icon, Item, Line, LineKind, Panel, PanelKind, Sheet};
 
 /// How far a band reaches beyond its cards.
 const BAND_MARGIN: f64 = 5.0;
 const CROSS_SIDE: f64 = 10.0;
+const SIDESTEPS: [(f64, f64); 5] = [(0.0, 0.0), (0.0, 4.0), (0.0, -4.0), (4.0, 0.0), (-4.0, 0.0)];
 /// The cross of a lost message also stands for that of its wire, if that is nearer than this.
 const CROSS_REACH: f64 = 16.0;
+/// On a link without a wire, the places for a pill or a button are this far apart.
+const SEARCH_STEP: f64 = 6.0;
+/// The room around such a thing, and around the tip of an arrow.
+const CLEARANCE: f64 = 2.0;
+const HEAD_ROOM: f64 = 14.0;
 
-pub(super) fn draw(layout: &ClusterLayout, moment: &Moment) -> Sheet {
-    let picture = Picture {
-        layout,
-        moment,
-        walls: layout.walls(moment),
-    };
-    let (arrows, losses): (Vec<Line>, Vec<Option<Point>>) = moment
-        .messages
-        .iter()
-        .filter_map(|message| picture.arrow(message))
-        .unzip();
-    let buttons = picture.link_buttons();
-    let crosses = picture.crosses(losses.into_iter().flatten().collect(), &buttons);
+impl ClusterLayout {
+    /// Fills the places with a moment that they [have room for](Self::has_room_for), and its [`walls`](Self::walls).
+    pub fn draw(&self, moment: &Moment, walls: &Walls) -> Sheet {
+        let picture = Picture {
+            layout: self,
+            moment,
+            links: self.links_of(moment),
+            walls,
+        };
+        let arrows: Vec<(Line, Option<Point>)> = moment.messages.iter().map(|message| picture.arrow(message)).collect();
+        let cards = picture.cards();
+        let card_areas: Vec<Rect> = cards.iter().map(Item::area).collect();
+        let buttons = picture.link_buttons().into_iter();
+        let mut on_links = picture.pills();
+        on_links.extend(buttons.flat_map(|(button, middle)| button.around(middle)));
+        let losses = arrows.iter().filter_map(|(_, loss)| *loss).collect();
+        let crosses = picture.crosses(
+            losses,
+            card_areas
+                .iter()
+                .copied()
+                .chain(on_links.iter().map(Item::area))
+                .collect(),
+        );
 
-    let mut items = picture.bands();
-    let lines = picture.wires().into_iter().chain(picture.walls.lines.clone());
-    // Where arrows share a rail, the first message lies on top.
-    items.extend(lines.chain(arrows.into_iter().rev()).map(Item::Line));
-    items.extend(picture.cards());
-    items.extend(crosses);
-    items.extend(picture.pills());
-    items.extend(buttons.into_iter().flat_map(|(button, middle)| button.around(middle)));
-    let footer = layout.footer(moment);
-    items.extend(footer.at(Point::new(layout.margin, layout.stage_height)));
-    Sheet {
-        size: layout.size(),
-        items,
-        required: moment.texts(),
+        let mut items = picture.bands();
+        let lines = picture.wires().into_iter().chain(walls.lines.clone());
+        // Where arrows share a lane, the first message lies on top.
+        let on_top = arrows.iter().rev().map(|(arrow, _)| arrow.clone());
+        items.extend(lines.chain(on_top).chain(picture.bars(&card_areas)).map(Item::Line));
+        items.extend([cards, crosses, on_links].into_iter().flatten());
+        for (message, (arrow, _)) in moment.messages.iter().zip(&arrows) {
+            items.extend(picture.pill_on_arrow(message, arrow, &items).unwrap_or_default());
+        }
+
+        let footer = footer(moment, &self.typesetters, self.seating.width);
+        let left = (self.seating.width - footer.size.width) / 2.0;
+        items.extend(footer.at(Point::new(left, self.stage_height)));
+        Sheet {
+            size: self.size(),
+            items,
+            required: picture.required(),
+        }
     }
 }
 
 struct Picture<'a> {
     layout: &'a ClusterLayout,
     moment: &'a Moment,
-    walls: Walls,
+    links: Vec<Link<'a>>,
+    walls: &'a Walls,
 }
 
 impl Picture<'_> {
+    fn link(&self, nodes: [usize; 2]) -> Option<&Link<'_>> {
+        self.links.iter().find(|link| is_same_link(link.nodes, nodes))
+    }
+
     /// A band holds a group of servers. Without groups, it holds a person and the server right below her.
     fn bands(&self) -> Vec<Item> {
         let ClusterLayout { seating, wiring, .. } = self.layout;
-        let mut cards: Vec<&SeatedCard> = seating
-            .cards
-            .iter()
-            .filter(|card| card.kind.group().is_some())
-            .collect();
+        let grouped = seating.solid_cards().filter(|card| card.kind.group().is_some());
+        let mut cards: Vec<&SeatedCard> = grouped.collect();
         cards.sort_by_key(|card| card.kind.group());
         let mut groups: Vec<Vec<&SeatedCard>> = cards
-            .chunk_by(|one, next| one.kind == next.kind)
+            .chunk_by(|one, next| one.kind.group() == next.kind.group())
             .map(Vec::from)
             .collect();
         if groups.is_empty() {
-            for wire in &wiring.wires {
+            for wire in self.links.iter().filter_map(|link| link.wire) {
                 let [upper, lower] = wire.nodes.map(|node| &seating.cards[node]);
                 let is_in_line = upper.area.x0 == lower.area.x0 && upper.area.x1 == lower.area.x1;
                 if upper.is_person() && is_in_line && wire.course == Course::Rail && wiring.is_own(wire) {
@@ -107,19 +132,17 @@ impl Picture<'_> {
 
     /// Returns the wires that no arrow replaces, the cut ones first.
     fn wires(&self) -> Vec<Line> {
-        let has_arrow = |wire: &Wire| {
-            let mut messages = self.moment.messages.iter();
-            messages.any(|message| wire.nodes.contains(&message.from) && wire.nodes.contains(&message.to))
-        };
         let mut lines = Vec::new();
-        for wire in &self.layout.wiring.wires {
-            let is_cut = self.moment.is_cut(wire.nodes);
-            if is_cut || !has_arrow(wire) || !self.layout.wiring.is_own(wire) {
+        for link in &self.links {
+            let mut messages = self.moment.messages.iter();
+            let has_arrow = messages.any(|message| is_same_link(link.nodes, [message.from, message.to]));
+            let is_cut = self.moment.is_cut(link.nodes);
+            if is_cut || !has_arrow || !self.is_own(link) {
                 lines.push(Line {
                     kind: if is_cut { LineKind::CutWire } else { LineKind::Wire },
-                    points: wire.points.clone(),
+                    points: link.points.clone(),
                     hue: Hue::None,
-                    nodes: wire.nodes.into(),
+                    nodes: link.nodes.into(),
                     has_head: false,
                 });
             }
@@ -128,47 +151,59 @@ impl Picture<'_> {
         lines
     }
 
-    /// Returns the arrow of a message and the place of its cross, or `None` if its link has no wire.
-    fn arrow(&self, message: &Message) -> Option<(Line, Option<Point>)> {
-        let ClusterLayout {
-            seating,
-            wiring,
-            typesetters,
-            ..
-        } = self.layout;
-        let wire = wiring.between([message.from, message.to])?;
-        let mut points = wire.points.clone();
-        if wire.nodes[0] != message.from {
-            points.reverse();
-        }
+    fn is_own(&self, link: &Link<'_>) -> bool {
+        link.wire.is_none_or(|wire| self.layout.wiring.is_own(wire))
+    }
 
-        let mut way = Way::new(points);
-        for node in wire.nodes {
-            let SeatedCard { shape, area, .. } = &seating.cards[node];
-            let note = shape.placed_note(&self.moment.cards[node], *area, typesetters.for_card(area.width()));
-            if let Some((_, place)) = note {
+    /// Returns the way from a sender to a receiver, without the parts below their notes.
+    fn way(&self, [from, to]: [usize; 2]) -> Way {
+        let mut way = Way::new(self.layout.route(from, to));
+        for node in [from, to] {
+            let SeatedCard { shape, area, .. } = &self.layout.seating.cards[node];
+            let typesetter = self.layout.typesetters.for_card(area.width());
+            if let Some((_, place)) = shape.placed_note(&self.moment.cards[node], *area, typesetter) {
                 way.avoid(place);
             }
         }
-        let on_wire = self
-            .walls
-            .crossings
-            .iter()
-            .filter(|crossing| crossing.link == wire.nodes);
-        let crossings: Vec<Crossing> = on_wire.copied().collect();
-        let mut opposite = self.moment.messages.iter();
+        way
+    }
+
+    /// Returns the arrow of a message, and the place of its cross.
+    fn arrow(&self, message: &Message) -> (Line, Option<Point>) {
+        let nodes = [message.from, message.to];
+        let mut way = self.way(nodes);
+        let all = self.walls.crossings.iter().copied();
+        let crossings: Vec<Crossing> = all.filter(|crossing| is_same_link(crossing.link, nodes)).collect();
+        let mut others = self.moment.messages.iter();
+        let has_opposite = others.any(|other| other.from == message.to && other.to == message.from);
         if !crossings.is_empty() && matches!(message.state, MessageState::Flying | MessageState::Lost) {
             way.stop_at(&crossings);
-        } else if wiring.is_own(wire) && opposite.any(|other| other.from == message.to && other.to == message.from) {
-            way.keep_to_lane();
+        } else if has_opposite && self.link(nodes).is_some_and(|link| self.is_own(link)) {
+            way.keep_to_lane(nodes.map(|node| self.layout.area_of(node)));
         }
-        Some(way.into_arrow(message))
+        way.into_arrow(message)
+    }
+
+    /// Marks each link that is cut in only one direction, which a wall can't show.
+    fn bars(&self, cards: &[Rect]) -> Vec<Line> {
+        let mut bars = Vec::new();
+        for link in self.links.iter().filter(|link| !self.moment.is_cut(link.nodes)) {
+            let [one, other] = link.nodes;
+            for cut in [[one, other], [other, one]] {
+                if self.moment.cuts.contains(&cut) {
+                    bars.extend(bar_at_door(&self.way(cut), cut, cards).into_iter().flatten());
+                }
+            }
+        }
+        bars
     }
 
     fn cards(&self) -> Vec<Item> {
-        let seated = self.layout.seating.cards.iter().zip(&self.moment.cards);
-        let drawn = seated.flat_map(|(SeatedCard { shape, area, .. }, card)| {
-            shape.draw(card, *area, self.layout.typesetters.for_card(area.width()))
+        let drawn = self.layout.seating.solid_cards().flat_map(|seated| {
+            let typesetter = self.layout.typesetters.for_card(seated.area.width());
+            seated
+                .shape
+                .draw(&self.moment.cards[seated.seat.node], seated.area, typesetter)
         });
         drawn.collect()
     }
@@ -181,43 +216,107 @@ impl Picture<'_> {
             ..
         } = self.layout;
         let mut items = Vec::new();
-        for (index, port) in wiring.ports.iter().enumerate() {
-            for (pill, middle) in rests::pills_at(index, self.moment, seating, wiring, &typesetters.usual) {
+        for (port, messages) in wiring.ports.iter().zip(rests::sort(self.moment, seating, wiring)) {
+            for (pill, middle) in rests::pills_at(port, &messages, &typesetters.usual) {
                 items.extend(pill.around(port.rest.center() + middle.to_vec2()));
             }
         }
         items
     }
 
-    /// Returns the buttons of those links that have a gate, each with its middle.
-    fn link_buttons(&self) -> Vec<(Block, Point)> {
-        let placed = self.moment.link_buttons.iter().filter_map(|on_link| {
-            let gate = self.layout.wiring.between(on_link.link)?.gate?;
-            Some((
-                self.layout.typesetters.usual.handle(&on_link.button, &on_link.link),
-                gate,
-            ))
-        });
-        placed.collect()
+    /// A link without a wire has no place for words. Its arrow only gets them where they cover none of the `items`.
+    fn pill_on_arrow(&self, message: &Message, arrow: &Line, items: &[Item]) -> Option<Vec<Item>> {
+        let nodes = [message.from, message.to];
+        if message.label.is_empty() || self.link(nodes)?.wire.is_some() {
+            return None;
+        }
+        let pill = self
+            .layout
+            .typesetters
+            .usual
+            .pill(message, self.layout.room_of(message));
+        let tip = Rect::from_center_size(*arrow.points.last()?, (HEAD_ROOM, HEAD_ROOM));
+        let is_free = |area: Rect| {
+            let is_clear = |item: &Item| match item {
+                Item::Panel(panel) => panel.kind == PanelKind::Band || !panel.area.overlaps(area),
+                Item::Line(line) if line.kind.is_obstacle() => !touches(&line.points, area),
+                Item::Line(line) => nodes.iter().all(|node| line.nodes.contains(node)) || !touches(&line.points, area),
+                Item::Sign(_) | Item::Text(_) => !item.area().overlaps(area),
+            };
+            let mut outlines = self.walls.outlines.iter();
+            !tip.overlaps(area) && items.iter().all(is_clear) && outlines.all(|outline| !touches(outline, area))
+        };
+        let middle = self.find_place(&arrow.points, pill.size, &is_free)?;
+        Some(pill.around(middle))
     }
 
-    /// Returns the crosses of lost messages and of cut wires. A button in the same place says more than a cross.
-    fn crosses(&self, losses: Vec<Point>, buttons: &[(Block, Point)]) -> Vec<Item> {
-        let is_alone = |at: &Point| losses.iter().all(|loss| loss.distance(*at) >= CROSS_REACH);
-        let of_wires = self.walls.crossings.iter().map(|crossing| crossing.at).filter(is_alone);
-        let of_wires: Vec<Point> = of_wires.collect();
+    /// Returns the buttons of the links that have room for one, each with its middle.
+    fn link_buttons(&self) -> Vec<(Block, Point)> {
+        let mut placed: Vec<(Block, Point)> = Vec::new();
+        for on_link in &self.moment.link_buttons {
+            let Some(link) = self.link(on_link.link) else { continue };
+            let button = self.layout.typesetters.usual.handle(&on_link.button, &on_link.link);
+            let is_free = |area: Rect| {
+                let cards = self.layout.seating.cards.iter().map(SeatedCard::footprint);
+                let buttons = placed
+                    .iter()
+                    .map(|(other, middle)| Rect::from_center_size(*middle, other.size));
+                let mut taken = cards.chain(buttons).chain(self.layout.rests_and_gates());
+                let others = self.links.iter().filter(|other| other.nodes != link.nodes);
+                let walls = self.walls.lines.iter().map(|wall| &wall.points);
+                let mut lines = others.map(|other| &other.points).chain(walls);
+                taken.all(|other| !other.overlaps(area))
+                    && lines.all(|points| !touches(points, area.inflate(LANE, LANE)))
+            };
+            let gate = link.wire.and_then(|wire| wire.gate);
+            if let Some(middle) = gate.or_else(|| self.find_place(&link.points, button.size, &is_free)) {
+                placed.push((button, middle));
+            }
+        }
+        placed
+    }
 
-        let mut taken: Vec<Rect> = buttons
-            .iter()
-            .map(|(button, middle)| Rect::from_center_size(*middle, button.size))
-            .collect();
+    /// Returns the free place on a way that is nearest to its middle.
+    fn find_place(&self, way: &[Point], size: Size, is_free: &dyn Fn(Rect) -> bool) -> Option<Point> {
+        let middle = length(way) / 2.0;
+        let offsets = (0..).map(|step| f64::from(step) * SEARCH_STEP);
+        let offsets = offsets.take_while(|offset| *offset < middle);
+        let mut places = offsets.flat_map(|offset| [offset, -offset].map(|offset| walk(way, middle + offset).0));
+        places.find(|place| {
+            let area = Rect::from_center_size(*place, size).inflate(CLEARANCE, CLEARANCE);
+            self.layout.stage().contains_rect(area) && is_free(area)
+        })
+    }
+
+    /// Returns the texts of the cards and the remarks, and those of the messages that have a rest.
+    fn required(&self) -> Vec<String> {
+        let mut texts = self.moment.texts();
+        let messages = self.moment.messages.iter();
+        let resting = messages.filter(|message| self.layout.wiring.between([message.from, message.to]).is_some());
+        texts.extend(resting.map(|message| message.label.clone()));
+        texts
+    }
+
+    /// Returns the crosses of lost messages and of cut wires. One steps aside for an area that is `taken`. If that isn't
+    /// enough, the thing in its place says more, such as a button that heals the link, or another cross.
+    fn crosses(&self, losses: Vec<Point>, mut taken: Vec<Rect>) -> Vec<Item> {
+        let is_alone = |at: &Point| losses.iter().all(|loss| loss.distance(*at) >= CROSS_REACH);
+        let marked = self.walls.crossings.iter().filter(|crossing| crossing.has_cross);
+        let of_wires: Vec<Point> = marked.map(|crossing| crossing.at).filter(is_alone).collect();
+
         let mut items = Vec::new();
         for at in losses.into_iter().chain(of_wires) {
             let cross = Block::icon(Icon::Cross, Hue::Bad, CROSS_SIDE);
-            let area = Rect::from_center_size(at, cross.size);
-            if taken.iter().all(|other| !other.overlaps(area)) {
+            let mut areas = SIDESTEPS
+                .iter()
+                .map(|step| Rect::from_center_size(at + *step, cross.size));
+            let is_free = |area: &Rect| {
+                self.layout.stage().contains_rect(*area)
+                    && taken.iter().all(|other| other.intersect(*area).area() == 0.0)
+            };
+            if let Some(area) = areas.find(is_free) {
                 taken.push(area);
-                items.extend(cross.around(at));
+                items.extend(cross.around(area.center()));
             }
         }
         items

@@ -1,8 +1,9 @@
 //! Arrangements. A [`Plan`] puts cards into rows, and gives each its left edge and its width. It knows no heights.
 
 use super::card::CardShape;
-use super::content::{Cluster, Message};
+use super::content::{Cluster, Message, neighbors};
 use super::pieces::Typesetter;
+use super::typesetters::Typesetters;
 use crate::{Emphasis, longest, shortest};
 
 /// The least room between two cards.
@@ -116,9 +117,10 @@ type Tier = Vec<Vec<usize>>;
 /// Lists the plans for a cluster.
 pub(super) struct Planner<'a> {
     cluster: &'a Cluster,
+    links: &'a [[usize; 2]],
     typesetter: &'a Typesetter,
     /// The shape of each card if nothing wraps.
-    unwrapped: &'a [CardShape],
+    unwrapped: Vec<CardShape>,
     people: Vec<usize>,
     servers: Vec<usize>,
     width: f64,
@@ -130,16 +132,14 @@ pub(super) struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn new(
-        cluster: &'a Cluster,
-        typesetter: &'a Typesetter,
-        unwrapped: &'a [CardShape],
-        width: f64,
-    ) -> Self {
+    pub(super) fn new(cluster: &'a Cluster, links: &'a [[usize; 2]], typesetters: &'a Typesetters, width: f64) -> Self {
+        let typesetter = &typesetters.usual;
+        let measure = |node| typesetters.measure(cluster, node, f64::INFINITY);
+        let unwrapped: Vec<CardShape> = (0..cluster.nodes.len()).map(measure).collect();
         let scale = typesetter.scale;
         let servers = cluster.servers();
         let knows_all = |server: &usize| {
-            let neighbors = cluster.neighbors(*server);
+            let neighbors = neighbors(*server, links);
             servers.iter().all(|other| other == server || neighbors.contains(other))
         };
         let natural = longest(unwrapped.iter().map(|card| card.natural_width)) + 2.0;
@@ -148,6 +148,7 @@ impl<'a> Planner<'a> {
         let needed = longest(unwrapped.iter().map(|card| card.least_width)) + 2.0;
         Self {
             cluster,
+            links,
             typesetter,
             unwrapped,
             people: cluster.people(),
@@ -194,7 +195,7 @@ impl<'a> Planner<'a> {
 
     /// Returns the only server of each person, if there are at most two people and each has only one.
     fn homes(&self) -> Option<Vec<usize>> {
-        let only_server = |person: &usize| match self.cluster.neighbors(*person)[..] {
+        let only_server = |person: &usize| match neighbors(*person, self.links)[..] {
             [server] => Some(server),
             _ => None,
         };
@@ -220,6 +221,7 @@ impl<'a> Planner<'a> {
             .collect();
         order.extend(homeless);
         let (left, right, tip) = match order[..] {
+            _ if self.cluster.is_ordered && order != self.servers => return Vec::new(),
             [left, right] => (left, right, None),
             [left, right, tip] => (left, right, Some(tip)),
             _ => return Vec::new(),
@@ -266,8 +268,11 @@ impl<'a> Planner<'a> {
 
     fn widest_pill(&self, counts: &dyn Fn(&&Message) -> bool) -> f64 {
         let messages = self.cluster.moments.iter().flat_map(|moment| &moment.messages);
+        let mut messages: Vec<&Message> = messages.filter(counts).collect();
+        messages.sort_by_key(|message| &message.label);
+        messages.dedup_by_key(|message| &message.label);
         let pills = messages
-            .filter(counts)
+            .iter()
             .map(|message| self.typesetter.pill(message, PILL_WIDTH_MAX));
         longest(pills.map(|pill| pill.size.width.max(pill.least_width)))
             .max(PILL_WIDTH_MIN)
@@ -275,7 +280,7 @@ impl<'a> Planner<'a> {
     }
 
     fn tiers(&self) -> Vec<Tier> {
-        let kind = |server: &usize| self.cluster.nodes[*server].kind;
+        let kind = |server: &usize| self.cluster.nodes[*server];
         let mut servers = self.servers.clone();
         servers.sort_by_key(|server| (kind(server).tier(), kind(server).group()));
         let tiers = servers.chunk_by(|one, next| kind(one).tier() == kind(next).tier());
@@ -316,8 +321,7 @@ impl<'a> Planner<'a> {
         let gaps = if tier.len() > 1 { GROUP_GAPS } else { TIER_GAPS };
         let columns = self.columns(tier.iter().map(span_of).sum(), gaps, inset);
         let has_no_person = |server: &usize| {
-            self.cluster
-                .neighbors(*server)
+            neighbors(*server, self.links)
                 .iter()
                 .all(|node| !self.people.contains(node))
         };
@@ -326,7 +330,7 @@ impl<'a> Planner<'a> {
         let mut first_column = 0;
         for group in tier {
             let mut group = group.clone();
-            if depth > 1 {
+            if depth > 1 && !self.cluster.is_ordered {
                 group.sort_by_cached_key(has_no_person);
             }
             let span = span_of(&group);
@@ -369,7 +373,7 @@ impl<'a> Planner<'a> {
     /// Seats each person above the middle of her servers if there is room, and else all side by side.
     fn seat_people(&self, server_rows: &[Vec<Seat>], per_row: usize, inset: f64) -> Vec<Vec<Seat>> {
         let wanted = |person: usize| {
-            let neighbors = self.cluster.neighbors(person);
+            let neighbors = neighbors(person, self.links);
             let own = server_rows
                 .iter()
                 .flatten()
@@ -409,7 +413,7 @@ impl<'a> Planner<'a> {
         for row in rows {
             if let [seat] = &mut row[..]
                 && self.unwrapped[seat.node].is_bare
-                && self.cluster.neighbors(seat.node).len() > 2
+                && neighbors(seat.node, self.links).len() > 2
                 && !self.is_mesh
                 && !self.cluster.is_person(seat.node)
             {

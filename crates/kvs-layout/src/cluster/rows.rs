@@ -29,8 +29,9 @@ pub(super) struct Heights {
     pub(super) levels: Vec<f64>,
 }
 
-/// Places all cards, ports and rests. `gate` is the size of the largest button on a link.
-pub(super) fn place(seating: &mut Seating, wiring: &mut Wiring, top: f64, gate: Size) -> Heights {
+/// Places all cards, ports and rests. Each channel between two rows is higher by `slack` than it needs to be.
+/// `gate` is the size of the largest button on a link.
+pub(super) fn place(seating: &mut Seating, wiring: &mut Wiring, top: f64, slack: f64, gate: Size) -> Heights {
     let mut heights = Heights {
         bottom: top,
         levels: Vec::new(),
@@ -39,6 +40,7 @@ pub(super) fn place(seating: &mut Seating, wiring: &mut Wiring, top: f64, gate: 
         let channel = Channel {
             row,
             top: place_cards(seating, wiring, row, heights.bottom, gate),
+            slack: if row + 1 < seating.plan.rows.len() { slack } else { 0.0 },
             gate,
         };
         let (bottom, level) = channel.place(seating, wiring);
@@ -123,6 +125,7 @@ fn place_rests_beside_cards(seating: &Seating, wiring: &mut Wiring) {
 struct Channel {
     row: usize,
     top: f64,
+    slack: f64,
     gate: Size,
 }
 
@@ -156,19 +159,19 @@ impl Channel {
         let nets = self.nets(seating, wiring);
         let last_track = nets.iter().filter_map(|net| net.track).max();
         let clearance = CLEARANCE.max(self.gate_height(&ports, seating, wiring) / 2.0 + 5.0);
-        let first = self.top + room_for(upper_rests) + clearance;
+        let first = self.top + room_for(upper_rests) + clearance + self.slack / 2.0;
         let last = first + f64::from(last_track.unwrap_or(0)) * TRACK_PITCH;
 
         let rows_left = seating.plan.rows.len() - self.row - 1;
         let is_plain = last_track.is_none() && (upper_rests == 0.0 || lower_rests == 0.0);
         let is_above_tip = seating.plan.is_narrow_triangle() && rows_left == 1;
         let bottom = match rows_left {
-            _ if is_above_tip => last + WALL_DISTANCE + CLEARANCE.max(self.gate.height / 2.0) + 8.0,
+            _ if is_above_tip => last + WALL_DISTANCE + CLEARANCE.max(self.gate.height / 2.0) + 8.0 + self.slack / 2.0,
             0 if ports.is_empty() => self.top,
-            _ if ports.is_empty() => self.top + GAP,
-            _ if is_plain => self.top + upper_rests + lower_rests + 2.0 * DOORSTEP + 4.0,
+            _ if ports.is_empty() => self.top + GAP + self.slack,
+            _ if is_plain => self.top + upper_rests + lower_rests + 2.0 * DOORSTEP + 4.0 + self.slack,
             0 => last + clearance - 4.0,
-            _ => last + clearance + room_for(lower_rests),
+            _ => last + clearance + room_for(lower_rests) + self.slack / 2.0,
         }
         .ceil();
 

@@ -1,33 +1,11 @@
-//! The cards of a cluster in the seats of one plan.
+//! The cards of a cluster in their seats.
 
-use kurbo::Rect;
+use kurbo::{Rect, Size, Vec2};
 
-use super::card::{CardShape, ROOMY_TYPE_WIDTH_MIN, padding_for};
+use super::card::{CardShape, ROOMY_TYPE_WIDTH_MIN};
 use super::content::{Cluster, NodeKind};
-use super::pieces::Typesetter;
 use super::plans::{Plan, Seat};
-
-/// The typesetter of a picture, and the one for its narrow cards.
-#[derive(Clone, Debug)]
-pub(super) struct Typesetters {
-    pub(super) usual: Typesetter,
-    pub(super) compact: Typesetter,
-}
-
-impl Typesetters {
-    pub(super) fn for_card(&self, width: f64) -> &Typesetter {
-        if width < ROOMY_TYPE_WIDTH_MIN {
-            &self.compact
-        } else {
-            &self.usual
-        }
-    }
-
-    pub(super) fn measure(&self, cluster: &Cluster, node: usize, width: f64) -> CardShape {
-        let top = padding_for(self.usual.scale).y;
-        CardShape::new(node, &cluster.cards_of(node), width, top, self.for_card(width))
-    }
-}
+use super::typesetters::Typesetters;
 
 /// How well texts fit their places, from the worst to the best.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -47,9 +25,37 @@ pub(super) struct SeatedCard {
     pub(super) shape: CardShape,
     /// The outline, once the rows have been placed.
     pub(super) area: Rect,
+    /// Whether the node is only a dot, which links may pass over.
+    pub(super) is_dot: bool,
 }
 
 impl SeatedCard {
+    /// Returns a card that belongs to no plan.
+    pub(super) fn at(cluster: &Cluster, node: usize, shape: CardShape, area: Rect) -> Self {
+        Self {
+            kind: cluster.nodes[node],
+            seat: Seat {
+                node,
+                left: area.x0,
+                width: area.width(),
+                is_bar: false,
+            },
+            row: 0,
+            shape,
+            area,
+            is_dot: false,
+        }
+    }
+
+    /// Returns the outline, with the room for a note below it.
+    pub(super) fn footprint(&self) -> Rect {
+        self.area.with_size(self.area.size() + Size::new(0.0, self.shape.below))
+    }
+
+    pub(super) fn move_down(&mut self, distance: f64) {
+        self.area = self.area + Vec2::new(0.0, distance.round());
+    }
+
     pub(super) fn is_person(&self) -> bool {
         self.kind == NodeKind::Person
     }
@@ -71,19 +77,43 @@ pub(super) struct Seating {
 }
 
 impl Seating {
-    pub(super) fn new(cluster: &Cluster, plan: Plan, typesetters: &Typesetters, width: f64) -> Self {
+    /// Seats the cards with the shapes that they have if nothing wraps. That is enough to choose their ports.
+    pub(super) fn unmeasured(cluster: &Cluster, plan: Plan, typesetters: &Typesetters, width: f64) -> Self {
         let mut cards = Vec::new();
         for (row, seats) in plan.rows.iter().enumerate() {
-            cards.extend(seats.iter().map(|seat| SeatedCard {
-                kind: cluster.nodes[seat.node].kind,
-                seat: *seat,
-                row,
-                shape: typesetters.measure(cluster, seat.node, seat.width),
-                area: Rect::ZERO,
-            }));
+            for &seat in seats {
+                let shape = typesetters.measure(cluster, seat.node, f64::INFINITY);
+                cards.push(SeatedCard {
+                    seat,
+                    row,
+                    ..SeatedCard::at(cluster, seat.node, shape, Rect::ZERO)
+                });
+            }
         }
+        Self {
+            plan,
+            ..Self::of_cards(cards, width)
+        }
+    }
+
+    pub(super) fn of_cards(mut cards: Vec<SeatedCard>, width: f64) -> Self {
         cards.sort_by_key(|card| card.seat.node);
-        Self { plan, cards, width }
+        Self {
+            plan: Plan::default(),
+            cards,
+            width,
+        }
+    }
+
+    pub(super) fn measure(&mut self, cluster: &Cluster, typesetters: &Typesetters) {
+        for card in &mut self.cards {
+            card.shape = typesetters.measure(cluster, card.seat.node, card.seat.width);
+        }
+    }
+
+    /// Iterates over the cards that aren't dots.
+    pub(super) fn solid_cards(&self) -> impl Iterator<Item = &SeatedCard> {
+        self.cards.iter().filter(|card| !card.is_dot)
     }
 
     /// Returns how well the texts fit the cards. On a narrow card, any word that breaks is a short one.

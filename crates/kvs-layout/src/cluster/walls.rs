@@ -2,14 +2,18 @@
 //!
 //! A wall is a piece of a *fence*, which is a straight line through a gutter or a gate. Cards, rests and working wires
 //! break a fence into pieces, so no wall can cross them. The fewest pieces that cross all cut wires become walls.
+//! A wall that the caller has drawn comes first, and a cut wire that no wall crosses gets only a cross.
 
 use std::ops::Range;
 
 use kurbo::{Point, Rect, Size};
 
 use super::content::{Moment, is_same_link};
-use super::seating::Seating;
-use super::wiring::{Course, Side, Wire, Wiring};
+use super::layout::ClusterLayout;
+use super::links::Link;
+use super::seating::SeatedCard;
+use super::wiring::Course;
+use crate::geometry::{crossings, length, parts, walk};
 use crate::{Hue, Line, LineKind, longest, shortest};
 
 /// The least distance between a wall and what runs or stands beside it.
@@ -23,22 +27,40 @@ const OVERSHOOT_MIN: f64 = 6.0;
 const OVERSHOOT: f64 = 24.0;
 /// The distance between a card and a cross at its door.
 const DOOR_CROSS_DISTANCE: f64 = 8.0;
+/// Where a link without a wire has its cross, as a share of its length. Links often cross each other in the middle.
+const CROSS_POSITION: f64 = 0.41;
+
+/// A wall of any shape, which the caller paints.
+#[derive(Clone, Debug, PartialEq)]
+pub struct DrawnWall {
+    /// The corners of the wall. A loop ends with its first.
+    pub outline: Vec<Point>,
+    /// The groups of nodes that it parts.
+    pub sides: Vec<Vec<usize>>,
+}
 
 /// The marks of all links that are cut in both directions.
-#[derive(Default)]
-pub(super) struct Walls {
-    pub(super) lines: Vec<Line>,
+#[derive(Clone, Debug, Default)]
+pub struct Walls {
+    /// The straight walls.
+    pub lines: Vec<Line>,
     /// The places at which cut wires end.
-    pub(super) crossings: Vec<Crossing>,
+    pub crossings: Vec<Crossing>,
+    /// The outlines of the drawn walls.
+    pub(super) outlines: Vec<Vec<Point>>,
 }
 
 /// A place at which a cut wire ends.
-#[derive(Clone, Copy)]
-pub(super) struct Crossing {
-    pub(super) link: [usize; 2],
-    pub(super) at: Point,
-    /// Whether a wall stands there, and not only a cross at a door.
+#[derive(Clone, Copy, Debug)]
+pub struct Crossing {
+    /// The nodes of the wire.
+    pub link: [usize; 2],
+    /// The point on the wire.
+    pub at: Point,
+    /// Whether a wall stands there.
     pub(super) has_wall: bool,
+    /// Whether the place is marked. Where many links cross a wall, or share a lane, crosses would only confuse.
+    pub(super) has_cross: bool,
 }
 
 /// A straight line through the whole picture.
@@ -58,51 +80,126 @@ struct Stretch {
     crossings: Vec<Crossing>,
 }
 
-impl Walls {
-    /// `levels` are the heights of the level fences, and `gate` is the size of a button on a link.
-    pub(super) fn new(
-        moment: &Moment,
-        seating: &Seating,
-        wiring: &Wiring,
-        levels: &[f64],
-        gate: Size,
-        size: Size,
-    ) -> Self {
-        let mut open: Vec<&Wire> = wiring.wires.iter().filter(|wire| moment.is_cut(wire.nodes)).collect();
-        if open.is_empty() {
-            return Self::default();
+impl DrawnWall {
+    fn parts(&self, link: [usize; 2]) -> bool {
+        let [one, other] = link.map(|node| self.sides.iter().position(|side| side.contains(&node)));
+        one.is_some() && other.is_some() && one != other
+    }
+}
+
+impl ClusterLayout {
+    /// Finds the walls of a moment, in addition to those that are `drawn`.
+    pub fn walls(&self, moment: &Moment, drawn: &[DrawnWall]) -> Walls {
+        let mut walls = Walls {
+            outlines: drawn.iter().map(|wall| wall.outline.clone()).collect(),
+            ..Walls::default()
+        };
+        if moment.cuts.is_empty() {
+            return walls;
+        }
+        let links = self.links_of(moment);
+        let mut open: Vec<&Link<'_>> = Vec::new();
+        for link in links.iter().filter(|link| moment.is_cut(link.nodes)) {
+            let parting = drawn.iter().filter(|wall| wall.parts(link.nodes));
+            let places: Vec<Point> = parting
+                .flat_map(|wall| crossings(&link.points, &wall.outline))
+                .collect();
+            if places.is_empty() {
+                open.push(link);
+            }
+            walls.crossings.extend(places.into_iter().map(|at| Crossing {
+                link: link.nodes,
+                at,
+                has_wall: true,
+                has_cross: link.wire.is_some(),
+            }));
         }
 
-        let obstacles = obstacles(moment, seating, wiring, gate);
-        let fences = fences(seating, wiring, levels).into_iter();
+        let chosen = self.choose_stretches(&mut open, moment, &links);
+        walls.lines = chosen.iter().map(|wall| wall.line(&chosen, moment, &links)).collect();
+        walls
+            .crossings
+            .extend(chosen.into_iter().flat_map(|wall| wall.crossings));
+        walls.crossings.extend(open.into_iter().map(|link| Crossing {
+            link: link.nodes,
+            at: self.place_of_cross(link),
+            has_wall: false,
+            has_cross: true,
+        }));
+        walls
+    }
+
+    /// Returns the fewest stretches that cross the `open` links, and leaves only those that none can cross.
+    fn choose_stretches(&self, open: &mut Vec<&Link<'_>>, moment: &Moment, links: &[Link<'_>]) -> Vec<Stretch> {
+        let obstacles = self.obstacles(moment, links);
+        let fences = self.fences().into_iter();
         let mut candidates: Vec<Stretch> = fences
-            .flat_map(|fence| fence.stretches(&open, &obstacles, size))
+            .flat_map(|fence| fence.stretches(open, &obstacles, self.stage().size()))
             .collect();
         let mut chosen = Vec::new();
         loop {
-            let gain = |index: &usize| open.iter().filter(|wire| candidates[*index].crosses(wire)).count();
+            let gain = |index: &usize| open.iter().filter(|link| candidates[*index].crosses(link)).count();
             let Some(best) = (0..candidates.len())
                 .rev()
                 .max_by_key(gain)
                 .filter(|best| gain(best) > 0)
             else {
-                break;
+                return chosen;
             };
             let stretch = candidates.remove(best);
-            open.retain(|wire| !stretch.crosses(wire));
+            open.retain(|link| !stretch.crosses(link));
             chosen.push(stretch);
         }
+    }
 
-        let mut walls = Self {
-            lines: chosen.iter().map(|wall| wall.line(&chosen, moment, wiring)).collect(),
-            crossings: chosen.iter().flat_map(|wall| wall.crossings.clone()).collect(),
-        };
-        walls.crossings.extend(open.into_iter().map(|wire| Crossing {
-            link: wire.nodes,
-            at: cross_at_door(wire, seating, wiring),
-            has_wall: false,
-        }));
-        walls
+    fn fences(&self) -> Vec<Fence> {
+        let Self { seating, wiring, .. } = self;
+        let straight = wiring.wires.iter().filter(|wire| wire.course != Course::Elbow);
+        let mut uprights: Vec<f64> = straight.filter_map(|wire| Some(wire.gate?.x)).collect();
+        if let Some([tip, _]) = seating.plan.elbows.first()
+            && seating.plan.is_wide_triangle()
+        {
+            let area = seating.cards[*tip].area;
+            uprights.extend([area.x0 - WIRE_DISTANCE, area.x1 + WIRE_DISTANCE]);
+        } else {
+            let neighbors = seating.plan.rows.iter().flat_map(|row| row.windows(2));
+            uprights.extend(neighbors.map(|pair| f64::midpoint(pair[0].right(), pair[1].left)));
+        }
+        let uprights = uprights.into_iter().map(|at| Fence { is_upright: true, at });
+        let levels = self.levels.iter().map(|at| Fence {
+            is_upright: false,
+            at: *at,
+        });
+        uprights.chain(levels).collect()
+    }
+
+    /// Returns the areas that no wall may cross, each with the distance at which a wall has to end.
+    fn obstacles(&self, moment: &Moment, links: &[Link<'_>]) -> Vec<(Rect, f64)> {
+        let cards = self.seating.solid_cards().map(SeatedCard::footprint);
+        let mut obstacles: Vec<(Rect, f64)> = cards.map(|card| (card, CARD_DISTANCE)).collect();
+        let rests = self.wiring.ports.iter().filter(|port| port.rest.height() > 0.0);
+        obstacles.extend(rests.map(|port| (port.rest, CLEARANCE / 2.0)));
+        for link in links.iter().filter(|link| !moment.is_cut(link.nodes)) {
+            obstacles.extend(boxes_of(link).map(|part| (part, WIRE_DISTANCE)));
+            let mut buttons = moment.link_buttons.iter();
+            if let Some(middle) = link.wire.and_then(|wire| wire.gate)
+                && buttons.any(|button| is_same_link(button.link, link.nodes))
+            {
+                obstacles.push((Rect::from_center_size(middle, self.gate), CLEARANCE));
+            }
+        }
+        obstacles
+    }
+
+    /// A wire has its cross at its lower door, which it shares with no other. So has a link in a shared lane.
+    fn place_of_cross(&self, link: &Link<'_>) -> Point {
+        if link.wire.is_none() && !self.shares_lanes() {
+            return walk(&link.points, CROSS_POSITION * length(&link.points)).0;
+        }
+        let card = &self.seating.cards[link.nodes[1]];
+        let (door, outward) = walk(&link.points_from(link.nodes[1]), 0.0);
+        let note = if outward.y > 0.0 { card.shape.below } else { 0.0 };
+        door + (DOOR_CROSS_DISTANCE + note) * outward
     }
 }
 
@@ -129,7 +226,7 @@ impl Fence {
     }
 
     /// Returns the free pieces of the fence that cross one of the `cut` wires.
-    fn stretches(self, cut: &[&Wire], obstacles: &[(Rect, f64)], size: Size) -> Vec<Stretch> {
+    fn stretches(self, cut: &[&Link<'_>], obstacles: &[(Rect, f64)], size: Size) -> Vec<Stretch> {
         let mut crossings = Vec::new();
         let mut blocked = Vec::new();
         let mut block = |area: Rect, distance: f64| {
@@ -141,14 +238,15 @@ impl Fence {
         for &(area, distance) in obstacles {
             block(area, distance);
         }
-        for wire in cut {
-            for part in wire.parts() {
+        for link in cut {
+            for part in boxes_of(link) {
                 let [along, across] = self.extents(part);
                 if across.start + CLEARANCE / 2.0 < self.at && self.at < across.end - CLEARANCE / 2.0 {
                     crossings.push(Crossing {
-                        link: wire.nodes,
+                        link: link.nodes,
                         at: self.point(along.start),
                         has_wall: true,
+                        has_cross: true,
                     });
                 } else {
                     block(part, WIRE_DISTANCE);
@@ -181,12 +279,12 @@ impl Fence {
 }
 
 impl Stretch {
-    fn crosses(&self, wire: &Wire) -> bool {
-        self.crossings.iter().any(|crossing| crossing.link == wire.nodes)
+    fn crosses(&self, link: &Link<'_>) -> bool {
+        self.crossings.iter().any(|crossing| crossing.link == link.nodes)
     }
 
     /// A wall runs on to the edge only if it really parts the cluster. Otherwise it ends at another wall, or is a bar.
-    fn line(&self, walls: &[Self], moment: &Moment, wiring: &Wiring) -> Line {
+    fn line(&self, walls: &[Self], moment: &Moment, links: &[Link<'_>]) -> Line {
         let Self { fence, along, .. } = self;
         let spots = || self.crossings.iter().map(|crossing| fence.along(crossing.at));
         let first = shortest(spots());
@@ -194,7 +292,7 @@ impl Stretch {
         let parts_cluster = self
             .crossings
             .iter()
-            .all(|crossing| !is_connected(crossing.link, moment, wiring));
+            .all(|crossing| !is_connected(crossing.link, moment, links));
         let meets = |other: &&Self| {
             other.fence.is_upright != fence.is_upright
                 && along.contains(&other.fence.at)
@@ -222,69 +320,20 @@ impl Stretch {
     }
 }
 
-fn fences(seating: &Seating, wiring: &Wiring, levels: &[f64]) -> Vec<Fence> {
-    let straight = wiring.wires.iter().filter(|wire| wire.course != Course::Elbow);
-    let mut uprights: Vec<f64> = straight.filter_map(|wire| Some(wire.gate?.x)).collect();
-    if let Some([tip, _]) = seating.plan.elbows.first()
-        && seating.plan.is_wide_triangle()
-    {
-        let area = seating.cards[*tip].area;
-        uprights.extend([area.x0 - WIRE_DISTANCE, area.x1 + WIRE_DISTANCE]);
-    } else {
-        let neighbors = seating.plan.rows.iter().flat_map(|row| row.windows(2));
-        uprights.extend(neighbors.map(|pair| f64::midpoint(pair[0].right(), pair[1].left)));
-    }
-    let uprights = uprights.into_iter().map(|at| Fence { is_upright: true, at });
-    let levels = levels.iter().map(|at| Fence {
-        is_upright: false,
-        at: *at,
-    });
-    uprights.chain(levels).collect()
-}
-
-/// Returns the areas that no wall may cross, each with the distance at which a wall has to end.
-fn obstacles(moment: &Moment, seating: &Seating, wiring: &Wiring, gate: Size) -> Vec<(Rect, f64)> {
-    let mut obstacles = Vec::new();
-    for card in &seating.cards {
-        let with_note = card.area.with_size(card.area.size() + Size::new(0.0, card.shape.below));
-        obstacles.push((with_note, CARD_DISTANCE));
-    }
-    let rests = wiring.ports.iter().filter(|port| port.rest.height() > 0.0);
-    obstacles.extend(rests.map(|port| (port.rest, CLEARANCE / 2.0)));
-    for wire in wiring.wires.iter().filter(|wire| !moment.is_cut(wire.nodes)) {
-        obstacles.extend(wire.parts().map(|part| (part, WIRE_DISTANCE)));
-        if let Some(middle) = wire.gate
-            && moment
-                .link_buttons
-                .iter()
-                .any(|button| is_same_link(button.link, wire.nodes))
-        {
-            obstacles.push((Rect::from_center_size(middle, gate), CLEARANCE));
-        }
-    }
-    obstacles
-}
-
-/// Returns the place for a cross at the lower door of a wire, which it shares with no other.
-fn cross_at_door(wire: &Wire, seating: &Seating, wiring: &Wiring) -> Point {
-    let port = &wiring.ports[wire.ports[1]];
-    let outward = match port.side {
-        Side::Top => (0.0, -DOOR_CROSS_DISTANCE),
-        Side::Bottom => (0.0, DOOR_CROSS_DISTANCE + seating.cards[port.node].shape.below),
-        Side::Flank { outward, .. } => (outward * DOOR_CROSS_DISTANCE, 0.0),
-    };
-    port.at + outward
+/// Returns the straight parts of a link that is level or upright, as rectangles without an area.
+fn boxes_of(link: &Link<'_>) -> impl Iterator<Item = Rect> {
+    parts(&link.points).map(|part| Rect::from_points(part.p0, part.p1))
 }
 
 /// Whether some chain of working wires joins two nodes.
-fn is_connected([start, goal]: [usize; 2], moment: &Moment, wiring: &Wiring) -> bool {
+fn is_connected([start, goal]: [usize; 2], moment: &Moment, links: &[Link<'_>]) -> bool {
     let mut reached = vec![start];
     let mut next = 0;
     while let Some(&node) = reached.get(next) {
-        let own = wiring.wires.iter().filter(|wire| wire.nodes.contains(&node));
-        for other in own
-            .filter(|wire| !moment.is_cut(wire.nodes))
-            .flat_map(|wire| wire.nodes)
+        let working = links.iter().filter(|link| !moment.is_cut(link.nodes));
+        for other in working
+            .filter(|link| link.nodes.contains(&node))
+            .flat_map(|link| link.nodes)
         {
             if !reached.contains(&other) {
                 reached.push(other);

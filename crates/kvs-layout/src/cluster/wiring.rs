@@ -2,7 +2,7 @@
 
 use kurbo::{Point, Rect, Size};
 
-use super::content::{Cluster, is_same_link};
+use super::content::{Cluster, is_same_link, neighbors};
 use super::seating::{SeatedCard, Seating};
 use crate::{longest, shortest};
 
@@ -96,9 +96,9 @@ pub(super) struct Wiring {
 
 impl Wiring {
     /// Chooses the ports of all links. Their heights are still unknown.
-    pub(super) fn new(cluster: &Cluster, seating: &Seating) -> Self {
+    pub(super) fn new(cluster: &Cluster, links: &[[usize; 2]], seating: &Seating) -> Self {
         let mut wiring = Self::default();
-        for &link in &cluster.links {
+        for &link in links {
             let mut nodes = link;
             nodes.sort_by(|one, other| {
                 let place = |node: &usize| (seating.cards[*node].row, seating.cards[*node].seat.left);
@@ -106,6 +106,7 @@ impl Wiring {
             });
             let connector = Connector {
                 cluster,
+                links,
                 seating,
                 upper: &seating.cards[nodes[0]],
                 lower: &seating.cards[nodes[1]],
@@ -222,6 +223,7 @@ fn needs_gate(cluster: &Cluster, link: [usize; 2]) -> bool {
 /// Chooses the ports of one link.
 struct Connector<'a> {
     cluster: &'a Cluster,
+    links: &'a [[usize; 2]],
     seating: &'a Seating,
     /// If both are in one row, this is the left one.
     upper: &'a SeatedCard,
@@ -284,7 +286,7 @@ impl Connector<'_> {
             Side::Bottom
         };
         let peers = self.seating.row(upper.row).map(|card| card.seat.node);
-        let neighbors = self.cluster.neighbors(upper.seat.node);
+        let neighbors = neighbors(upper.seat.node, self.links);
         let linked: Vec<usize> = peers
             .filter(|node| *node == upper.seat.node || neighbors.contains(node))
             .collect();
@@ -311,7 +313,7 @@ impl Connector<'_> {
             self.entrance()
         };
         let is_right_above = upper.is_person()
-            && self.cluster.neighbors(upper.seat.node).len() == 1
+            && neighbors(upper.seat.node, self.links).len() == 1
             && (entrance - upper.seat.middle()).abs() < upper.seat.width / 2.0 - CORNER_ROOM;
         let top = if upper.seat.is_bar || is_right_above {
             entrance
@@ -329,7 +331,7 @@ impl Connector<'_> {
     /// Returns where the wire enters the lower card. Each person in the row above it has a door of her own.
     fn entrance(&self) -> f64 {
         let Self { upper, lower, .. } = *self;
-        let neighbors = self.cluster.neighbors(lower.seat.node);
+        let neighbors = neighbors(lower.seat.node, self.links);
         let row = self.seating.row(upper.row).filter(|card| card.is_person());
         let visitors: Vec<usize> = row
             .map(|card| card.seat.node)

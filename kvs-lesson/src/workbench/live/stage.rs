@@ -8,7 +8,7 @@ use std::iter;
 
 use kvs_draw::Selection;
 use kvs_draw::stage::menu::Menu;
-use kvs_draw::stage::{Intent, Interaction, Point, RequestButton, Stage, StageOptions, StagePart};
+use kvs_draw::stage::{Intent, Interaction, Places, Point, RequestButton, Stage, StageOptions, StagePart};
 use kvs_player::{Command, Criterion, Following, Player, statements};
 use kvs_process::message::Call;
 use kvs_process::store::ClusterConfig;
@@ -33,8 +33,7 @@ pub(super) struct LiveStage {
     monitor: InvariantMonitor,
     /// The gesture in progress. The selected part is the one whose menu is open.
     interaction: Interaction,
-    /// The size of the picture, in pixels.
-    size: (u32, u32),
+    places: Places,
     /// The time of the last frame in which the reader acted or the run still had something to show. The picture stops
     /// changing [`FADE_TIME`] later.
     last_active: Time,
@@ -63,7 +62,7 @@ impl LiveStage {
             player,
             monitor,
             interaction: Interaction::default(),
-            size: (0, 0),
+            places: Places::default(),
             last_active: Time::ZERO,
             refusal: None,
             failure: None,
@@ -83,7 +82,6 @@ impl LiveStage {
 
     /// Applies the reader's actions, lets time pass, and draws the stage.
     pub(super) fn next_frame(&mut self, request: &FrameRequest, tester: &Tester) -> LiveFrame {
-        self.size = request.size;
         for action in &request.actions {
             self.handle(action, tester);
         }
@@ -107,7 +105,7 @@ impl LiveStage {
             ..self.stage_options(tester)
         };
         let (width, height) = request.size;
-        let stage = Stage::new(&self.player, &options, width.into(), height.into());
+        let stage = Stage::within(&self.places, &self.player, &options, width.into(), height.into());
         LiveFrame {
             status: self.status(),
             picture: stage.draw(&self.interaction),
@@ -213,7 +211,7 @@ impl LiveStage {
         match action {
             LiveAction::Restart => {
                 *self = Self {
-                    size: self.size,
+                    places: std::mem::take(&mut self.places),
                     ..Self::new(tester)
                 };
             }
@@ -258,7 +256,11 @@ impl LiveStage {
     /// Passes an action of the pointer on to the gestures. Returns what the reader wants, if that is clear by now.
     fn follow_pointer(&mut self, action: &LiveAction, tester: &Tester) -> Option<Intent> {
         let options = self.stage_options(tester);
-        let stage = Stage::new(&self.player, &options, self.size.0.into(), self.size.1.into());
+        let Some(stage) = Stage::resume(&self.places, &self.player, &options) else {
+            // Before the first picture, there can only be a click.
+            let LiveAction::Stage(part) = action else { return None };
+            return part.intent(&self.player, &options);
+        };
         let point = |x: i32, y: i32| Point {
             x: x.into(),
             y: y.into(),

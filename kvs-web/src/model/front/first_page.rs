@@ -6,7 +6,7 @@
 use std::fs;
 use std::path::Path;
 
-use kvs_draw::stage::to_bare_svg;
+use kvs_draw::stage::{Interaction, Places, Stage};
 use kvs_lesson::scene_words::SceneWords;
 
 use super::{CHAPTERS, HEADLINE, LINKS, puzzle};
@@ -26,7 +26,11 @@ fn first_page() -> String {
         reason,
         ..
     } = SceneWords::of_story(run.playthrough().expect("a scene"), &run.player);
-    let picture = to_bare_svg(&run.player, &run.stage_options(), PICTURE_WIDTH, PICTURE_HEIGHT).replace("><", ">\n<");
+    let options = run.stage_options();
+    let stage = Stage::within(&Places::default(), &run.player, &options, PICTURE_WIDTH, PICTURE_HEIGHT);
+    let mut picture = String::new();
+    stage.draw(&Interaction::default()).print(&mut picture);
+    let picture = picture.replace("><", ">\n<");
     let links = LINKS
         .map(|link| format!("<a href=\"{}\">{}</a>", link.href.replace('&', "&amp;"), link.title))
         .join("\n");

@@ -154,7 +154,7 @@ impl GuidedPlayer {
         options.has_link_menus = !matches!(self.mode, Mode::Plain);
         if matches!(self.mode, Mode::Compared) {
             // Both sides share one set of buttons.
-            options.buttons.clear();
+            return options.without_buttons();
         }
         options
     }

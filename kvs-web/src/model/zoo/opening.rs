@@ -13,7 +13,7 @@ use kvs_process::process::NodeId;
 use kvs_process::store::{Catalog, Names, Store};
 use kvs_process::time::Time;
 use kvs_sim::check::play_within;
-use kvs_sim::schedule::{Line, LineError, RunLimits, SceneHeader, Schedule, Statement, Task};
+use kvs_sim::schedule::{AuthorsWords, Line, LineError, RunLimits, SceneHeader, Schedule, Statement, Task};
 use kvs_sim::{Input, Recording};
 
 use super::translate::translate_request;
@@ -250,6 +250,7 @@ impl Opening {
             _ => None,
         };
         StageOptions {
+            words: words_for_groceries(&buttons),
             buttons,
             key,
             shows_quorums: self.header.shows_quorums,
@@ -290,6 +291,25 @@ impl Opening {
         }
         buttons
     }
+}
+
+/// Lets a card call a put what its button did, although that has gone on to the next grocery.
+fn words_for_groceries(buttons: &[RequestButton]) -> AuthorsWords {
+    let mut words = AuthorsWords::default();
+    for button in buttons {
+        if let KVSOperation::Put(key, value) = &button.call.op
+            && let Some(list) = GROCERIES.iter().find(|list| list.contains(&value.as_str()))
+        {
+            let entry = |grocery: &str| {
+                (
+                    KVSOperation::Put(key.clone(), Value::abridged(grocery)),
+                    format!("put {grocery}"),
+                )
+            };
+            words.requests.extend(list.map(entry));
+        }
+    }
+    words
 }
 
 /// Picks the value for the next press of a put button, and returns the put along with that value. For example, if `op`

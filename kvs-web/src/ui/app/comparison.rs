@@ -65,10 +65,9 @@ fn store(parts: &Parts<'_>, side: Side, stages: &Stages, title: &str) -> Html {
     };
     // The text of a chapter is about the two stores that its author has chosen.
     let is_fixed = parts.ctx.props().embedding().is_some() && parts.player.runs(Runs::is_prepared);
-    let is_crowded = parts.player.read(|player| kvs_draw::stage::is_crowded(player.config()));
     let onclick = parts.callback(|_| Msg::Inspect(Selection::Nothing, Drawer::Options));
     html! {
-        <section class={classes!("compared", is_crowded.then_some("crowded"))} aria-label={title.to_owned()}
+        <section class="compared" aria-label={title.to_owned()}
             data-side={(side as usize + 1).to_string()}>
             <header>
                 if is_fixed {

@@ -100,8 +100,7 @@ impl App {
         self.paint_stage();
         self.show_figure();
 
-        // On a phone, the height of a scene's stage depends on the servers and buttons in it. So painting can resize
-        // the stage, which then has to be painted again at its new size.
+        // A scene's stage is as high as its content. So painting can resize it, and it then has to be painted again.
         if self.player.has_scene() && self.stages[self.player.side].canvas.size() != size {
             ctx.link().send_message(Msg::Redraw);
         }

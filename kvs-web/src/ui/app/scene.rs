@@ -220,7 +220,7 @@ impl<'a> SceneView<'a> {
         }
     }
 
-    /// Tells screen readers what the stage shows only in a speech bubble: the latest request, or its reply.
+    /// Tells screen readers what the stage shows only on a person's card: the latest request, or its reply.
     fn latest_request(&self) -> Option<String> {
         let player = &self.run.player;
         if player.recording().has_traffic(player.now()) {

@@ -5,7 +5,7 @@
 use std::ops::{Index, IndexMut};
 
 use kvs_draw::Selection;
-use kvs_draw::stage::{Intent, Interaction, Placement, Point, Stage, StagePart};
+use kvs_draw::stage::{Intent, Interaction, Places, Point, Stage, StagePart};
 use kvs_player::Player;
 use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
@@ -24,7 +24,7 @@ use crate::ui::focus::focus_on;
 use crate::ui::frame::elapsed_ms;
 use crate::ui::gesture::{Gesture, InputDevice, PRIMARY_BUTTON, key_on_stage, part_of};
 use crate::ui::panels::popover::{Popover, PopoverAnchor};
-use crate::ui::pointer::position_in;
+use crate::ui::pointer::position_in_picture;
 
 /// The length of a [`Period::Tick`].
 const TICK_MS: f64 = 100.0;
@@ -91,8 +91,9 @@ pub(super) struct StageCanvas {
     /// Whether the menu of the selected part is open.
     is_menu_open: bool,
     pointer: Pointer,
-    /// The moment that the cards show, and their places.
-    backdrop: Option<(Backdrop, Placement)>,
+    places: Places,
+    /// The moment that the cards show.
+    backdrop: Option<Backdrop>,
 }
 
 /// The state that the cards were drawn for. While it stays the same, only messages move.
@@ -100,7 +101,6 @@ pub(super) struct StageCanvas {
 struct Backdrop {
     steps: u64,
     period: Period,
-    size: (f64, f64),
 }
 
 /// A stretch of time in which the cards stay as they are, unless the run takes a step.
@@ -113,7 +113,7 @@ enum Period {
 
 impl Backdrop {
     /// Returns `None` if more than messages move: a stopwatch, or the stacks of a run by hand.
-    fn of(player: &Player, size: (f64, f64)) -> Option<Self> {
+    fn of(player: &Player) -> Option<Self> {
         let period = match player.retimed() {
             Some(followed) if followed.timeout().is_some() => return None,
             Some(followed) if followed.round().is_some() => Period::Round(followed.round_index),
@@ -123,7 +123,6 @@ impl Backdrop {
         Some(Self {
             steps: player.progress(),
             period,
-            size,
         })
     }
 }
@@ -194,8 +193,7 @@ impl StageCanvas {
     /// Returns what the reader wants, if the gesture completes a wish.
     pub(super) fn handle(&mut self, run: &GuidedPlayer, gesture: Gesture) -> Option<Intent> {
         let options = run.stage_options();
-        let (width, height) = self.canvas.size()?;
-        let stage = Stage::new(&run.player, &options, width, height);
+        let stage = Stage::resume(&self.places, &run.player, &options)?;
         let gestures = &mut self.interaction.gestures;
         match gesture {
             Gesture::Focus(StagePart::Node(node)) => self.interaction.node_tab_stop = Some(node),
@@ -273,8 +271,7 @@ impl StageCanvas {
         if !gestures.is_active() {
             return None;
         }
-        let (width, height) = self.canvas.size()?;
-        gestures.pending_inputs(&Stage::new(&run.player, &run.stage_options(), width, height))
+        gestures.pending_inputs(&Stage::resume(&self.places, &run.player, &run.stage_options())?)
     }
 
     /// Paints the cluster at the current instant. During a seek, the previous picture stays.
@@ -285,23 +282,40 @@ impl StageCanvas {
         self.interaction.highlight = self.highlight.clone();
         self.interaction.anomaly = run.explanation().and_then(|explanation| explanation.highlight.clone());
         self.backdrop = None;
-        self.canvas.paint(|width, height| {
-            let options = run.stage_options();
-            let stage = Stage::new(&run.player, &options, width, height);
-            self.backdrop = Backdrop::of(&run.player, (width, height)).map(|backdrop| (backdrop, stage.placement()));
-            stage.draw(&self.interaction)
-        })
+        let Some((width, height)) = self.canvas.size() else {
+            return Ok(());
+        };
+        let options = run.stage_options();
+        let stage = Stage::within(&self.places, &run.player, &options, width, height);
+        self.backdrop = Backdrop::of(&run.player);
+        self.make_room(stage.least_height().ceil(), height)?;
+        self.canvas.paint(|_, _| stage.draw(&self.interaction))
+    }
+
+    /// Tells the style sheet how much height the stage `needs`, and whether that takes all the room that it `has`.
+    fn make_room(&self, needs: f64, has: f64) -> Result<(), JsValue> {
+        let Some(canvas) = self.canvas.node.cast::<Element>() else {
+            return Ok(());
+        };
+        canvas.toggle_attribute_with_force("data-tall", needs >= has)?;
+        let frame = canvas.closest(".scene")?.unwrap_or(canvas);
+        let style = format!("--stage:{needs}px");
+        if frame.get_attribute("style").as_ref() != Some(&style) {
+            frame.set_attribute("style", &style)?;
+        }
+        Ok(())
     }
 
     /// Like [`paint`](Self::paint), but keeps the cards if only messages have moved, which is several times faster.
     fn animate(&mut self, run: &GuidedPlayer) -> Result<(), JsValue> {
-        let is_current = |backdrop: &Backdrop| Backdrop::of(&run.player, backdrop.size) == Some(*backdrop);
-        let Some((_, placement)) = self.backdrop.as_ref().filter(|(backdrop, _)| is_current(backdrop)) else {
+        if self.backdrop.is_none() || self.backdrop != Backdrop::of(&run.player) {
             return self.paint(run);
-        };
+        }
         let options = run.stage_options();
-        let stage = Stage::with_placement(&run.player, &options, placement);
-        self.canvas.paint_layers(stage.draw_messages(&self.interaction))
+        match Stage::resume(&self.places, &run.player, &options) {
+            Some(stage) => self.canvas.paint_layers(stage.draw_messages(&self.interaction)),
+            None => self.paint(run),
+        }
     }
 
     /// Renders everything but the picture, which [`paint`](Self::paint) fills in.
@@ -334,11 +348,14 @@ impl StageCanvas {
             }
             // A wall may leave the stage. Capturing only fails if the pointer is already up, and then there is no drag.
             let _ = canvas.cast::<Element>()?.set_pointer_capture(event.pointer_id());
-            Some(Gesture::Press(part_of(&event)?, position_in(&canvas.cast()?, &event)?))
+            Some(Gesture::Press(
+                part_of(&event)?,
+                position_in_picture(&canvas.cast()?, &event)?,
+            ))
         });
         let canvas = self.canvas.node.clone();
         let onpointermove = send.reform(move |event: PointerEvent| {
-            let gesture = Gesture::Move(part_of(&event)?, position_in(&canvas.cast()?, &event)?);
+            let gesture = Gesture::Move(part_of(&event)?, position_in_picture(&canvas.cast()?, &event)?);
             event.is_primary().then_some(gesture)
         });
         let onpointerup = send.reform(|_: PointerEvent| Some(Gesture::Release));
@@ -387,10 +404,10 @@ impl StageCanvas {
         let (width, height) = self.canvas.size()?;
         let (center, half_width_px) = parts
             .player
-            .guided(|run| Stage::new(&run.player, &run.stage_options(), width, height).place_of(selected))?;
+            .guided(|run| Stage::resume(&self.places, &run.player, &run.stage_options())?.place_of(selected))?;
         let percent = Point {
             x: 100.0 * center.x / width,
-            y: 100.0 * center.y / height,
+            y: (100.0 * center.y / height).min(100.0),
         };
         let anchor = PopoverAnchor { percent, half_width_px };
 

@@ -3,8 +3,10 @@ import { barHeight, isShown } from "./scene.js";
 
 /** The least height that the texts of a frame must leave to its picture or its code. */
 const PICTURE_MIN = 200;
-/** The same for a stage that has only one row: a client and its server. */
-const ROW_MIN = 150;
+/** The same for a stage that is as high as its content, such as a client beside its server. */
+const ROW_MIN = 110;
+/** No type on a stage is smaller, in pixels. */
+const FONT_SIZE_MIN = 13;
 /** The outer box of a scene. */
 const FRAME = ".scene > :is(.scene-box, .scene-trial, .workbench)";
 /** The parts of a frame that may scroll. */
@@ -37,7 +39,7 @@ export function flawsOf(scene) {
   if (excess > 0) flaws.push(`it is ${Math.ceil(excess)} px too high`);
   if (frame.left < 0 || frame.right > innerWidth) flaws.push("it is too wide");
   const panes = scene.all(".canvas, .bench-picture, kvs-editor").filter(isShown);
-  const least = scene.find("[data-size=row]") ? ROW_MIN : PICTURE_MIN;
+  const least = scene.find("[data-size=content]") ? ROW_MIN : PICTURE_MIN;
   for (const { clientHeight, className, localName } of panes)
     if (clientHeight < least) flaws.push(`its ${className || localName} is only ${clientHeight} px high`);
   for (const { scrollHeight, clientHeight, textContent } of scene
@@ -51,6 +53,7 @@ export function flawsOf(scene) {
     for (const [index, text] of texts.entries()) {
       const { words, left, right, top, bottom } = text;
       const isOutside = left < whole.left || right > whole.right || top < whole.top || bottom > whole.bottom;
+      if (text.size < FONT_SIZE_MIN - 0.05 && picture.matches(".cluster")) flaws.push(`“${words}” is too small`);
       if (isOutside || /(?<!waits)…/.test(words)) flaws.push(`“${words}” is cut off`);
       for (const other of texts.slice(index + 1))
         if (left < other.right && other.left < right && top < other.bottom && other.top < bottom)
@@ -64,5 +67,6 @@ export function flawsOf(scene) {
 function inkOf(text) {
   const { left, right, top, bottom, height } = text.getBoundingClientRect();
   const words = text.textContent.replace(/[\u2066-\u2069]/g, "");
-  return { words, left: left + 1, right: right - 1, top: top + height / 5, bottom: bottom - height / 5 };
+  const size = parseFloat(getComputedStyle(text).fontSize) * text.getScreenCTM().a;
+  return { words, size, left: left + 1, right: right - 1, top: top + height / 5, bottom: bottom - height / 5 };
 }

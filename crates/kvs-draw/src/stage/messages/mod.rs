@@ -17,11 +17,13 @@ use kvs_player::statements::Highlight;
 use kvs_player::{Followed, RoutedMessage};
 use kvs_sim::world::MessageStatus;
 
-use self::pill::{PillShape, hue_of_contents};
+use self::pill::PillShape;
 use self::sprite::{CROSS_RADIUS, Look, SIZE_MIN, Sprite, State};
 use self::traffic::DETAILED_MAX;
 use super::frame::Frame;
-use super::layout::Route;
+use super::labels::Labels;
+use super::message_words::hue_of_contents;
+use super::route::Route;
 use super::shapes::{CROSS_PATH, arrowhead, button, circle, group, hit_circle, hit_rect, path, path_dot, polyline};
 use super::style::{Class, Styled};
 use crate::Selection;
@@ -42,11 +44,12 @@ pub(super) struct MessageLayers {
     pub(super) below_cards: Vec<Element>,
     /// Pills and crosses.
     pub(super) above_cards: Vec<Element>,
-    /// The areas of the pills that are held back. They stay where they are, so a label must keep clear of them.
-    pub(super) held: Vec<Area>,
+    /// The areas of the pills that wait.
+    waiting: Vec<Area>,
 }
 
-pub(super) fn draw(frame: &Frame<'_>) -> MessageLayers {
+/// Draws the messages. While the run stands still, their pills keep clear of the `obstacles`.
+pub(super) fn draw(frame: &Frame<'_>, obstacles: Option<&Labels<'_>>) -> MessageLayers {
     // A message that the reader picks in a figure may have no place in the film. Then simulated time places them all.
     let shows_selection = |followed: &Followed<'_>| match frame.selection {
         Selection::Message(id) => followed.flights().iter().any(|shown| shown.flight.id == id),
@@ -63,10 +66,16 @@ pub(super) fn draw(frame: &Frame<'_>) -> MessageLayers {
         sprites.extend(rounds::sprites(frame, followed));
     }
 
+    if frame.view.is_at_stop() {
+        sprites.retain(|sprite| !matches!(sprite.look, Look::Routine) && !sprite.has_left_trace(frame));
+    }
+    if let Some(obstacles) = obstacles {
+        sprites.iter_mut().for_each(|sprite| sprite.come_to_rest(obstacles));
+    }
     for index in 0..sprites.len() {
         let (earlier, rest) = sprites.split_at_mut(index);
         for sprite in earlier {
-            sprite.make_room_for(&rest[0]);
+            sprite.make_room_for(&rest[0], obstacles.is_some());
         }
     }
 
@@ -110,9 +119,6 @@ impl MessageLayers {
             let message = group(Class::Message, route.at(*distance))
                 .class_if(is_under_wall, Class::Under)
                 .hue(pill.hue);
-            if sprite.state == State::InTransit(MessageStatus::Held) {
-                self.held.push(pill.area_on(route, *distance));
-            }
             let mut shape = pill.draw();
             if size < 1.0 {
                 shape = shape.with("transform", format!("scale({size:.2})"));

@@ -7,7 +7,7 @@ use super::pill::PillShape;
 use super::sprite::{CROSS_RADIUS, Look, SIZE_MIN, Sprite, State, is_hidden, place_of_loss};
 use crate::geometry::Area;
 use crate::stage::frame::Frame;
-use crate::stage::layout::Route;
+use crate::stage::route::Route;
 
 /// The share of its flight in which a pill speeds up, and again in which it slows down.
 const EASING_SHARE: f64 = 0.2;
@@ -17,6 +17,8 @@ const GROWTH_SHARE: f64 = 0.25;
 const DOORSTEP: f64 = 6.0;
 /// The room for the head of an arrow, between a pill and its receiver.
 const ARROW_ROOM: f64 = 8.0;
+/// A pill stops at its rest unless that lies before this share of its route.
+const REST_SHARE_MIN: f64 = 0.45;
 /// After this share of its flight, a pill begins to displace the one that rests at its stop.
 const DISPLACING_SHARE: f64 = 0.4;
 
@@ -77,14 +79,17 @@ impl<'a> Traveler<'a> {
         if is_hidden(frame, routed) {
             return None;
         }
-        let mut pill = PillShape::new(frame.view, frame.layout, &flight.message);
-        let route = pill.route(frame.layout, flight.from, flight.to)?;
-        pill.fit_to(&route, frame.layout);
+        let pill = PillShape::new(frame, routed);
+        let route = frame.layout.route(flight.from, flight.to)?;
 
         let length = route.length();
         let first = pill.reach_from_card(&route, 0.0, frame.layout.area_of(flight.from)?);
         let doorstep = pill.reach_from_card(&route, length, frame.layout.area_of(flight.to)?);
-        let last = (length - doorstep - ARROW_ROOM).max(length / 2.0);
+        let rest = pill
+            .rest
+            .map(|rest| route.nearest_to(rest))
+            .filter(|rest| *rest > REST_SHARE_MIN * length);
+        let last = rest.unwrap_or((length - doorstep - ARROW_ROOM).max(length / 2.0));
         let lead = (longest_copy(frame, followed, shown) - length).max(0.0);
         let place_at = |progress: f64| (first + eased(progress) * (last - first + lead)).min(last);
 
@@ -173,7 +178,7 @@ impl<'a> Traveler<'a> {
 /// Returns the length of the longest route of a broadcast on shared lanes, and 0 for any other message. All copies have
 /// the speed of the fastest, so that they are one pill until their routes part.
 fn longest_copy(frame: &Frame<'_>, followed: Followed<'_>, shown: ShownFlight<'_>) -> f64 {
-    if shown.flight.kind != FlightKind::Copy || !frame.layout.shares_lanes() {
+    if shown.flight.kind != FlightKind::Copy || !frame.layout.places.shares_lanes() {
         return 0.0;
     }
     let flights = &followed.episode.rounds[shown.round].flights;

@@ -1,5 +1,6 @@
 //! A message as it appears in one picture.
 
+use kvs_layout::cluster::{Message, MessageState};
 use kvs_player::RoutedMessage;
 use kvs_process::store::invariant::LossReason;
 use kvs_sim::world::MessageStatus;
@@ -7,11 +8,14 @@ use kvs_sim::world::MessageStatus;
 use super::pill::PillShape;
 use crate::hidden::hides_message;
 use crate::stage::frame::Frame;
-use crate::stage::layout::Route;
+use crate::stage::labels::Labels;
+use crate::stage::route::Route;
 
 pub(super) const CROSS_RADIUS: f64 = 10.0;
 /// A pill that has less than this share of its size isn't drawn, because its text would be too small to read.
 pub(super) const SIZE_MIN: f64 = 0.72;
+/// The distance between two places on a route at which a pill is tried.
+pub(super) const SEARCH_STEP: f64 = 4.0;
 
 /// A message with its one route, and its place on that.
 pub(super) struct Sprite<'a> {
@@ -24,10 +28,38 @@ pub(super) struct Sprite<'a> {
 }
 
 impl Sprite<'_> {
+    /// Whether the message is lost, and the picture already has the trace of such a loss on its way.
+    pub(super) fn has_left_trace(&self, frame: &Frame<'_>) -> bool {
+        let way = frame.layout.roster.pair_of(self.routed.from, self.routed.to);
+        let is_own = |trace: &Message| trace.state == MessageState::Lost && Some([trace.from, trace.to]) == way;
+        matches!(self.state, State::Lost(_)) && frame.moment.messages.iter().any(is_own)
+    }
+
+    /// Gives a pill its full size, and moves it to the nearest place on its route where it covers nothing.
+    pub(super) fn come_to_rest(&mut self, obstacles: &Labels<'_>) {
+        let Look::Pill(pill, size) = &mut self.look else { return };
+        if *size < SIZE_MIN {
+            return;
+        }
+        *size = 1.0;
+        let end = if let State::Lost(place) = self.state {
+            place
+        } else {
+            self.route.length()
+        };
+        let offsets = (0..)
+            .map(|step| f64::from(step) * SEARCH_STEP)
+            .take_while(|offset| *offset < end);
+        let places = offsets.flat_map(|offset| [self.distance - offset, self.distance + offset]);
+        let is_free = |place: &f64| obstacles.is_free(pill.area_on(&self.route, *place).shrunk(1.0));
+        let free = places.filter(|place| (0.0..end).contains(place)).find(is_free);
+        self.distance = free.unwrap_or(self.distance);
+    }
+
     /// Shrinks a pill until it is clear of a `later` one. So the copies of a broadcast grow out of each other where
     /// their routes part, and no text is printed over another. A message that may stay where it is for long becomes a
-    /// dot instead of vanishing.
-    pub(super) fn make_room_for(&mut self, later: &Self) {
+    /// dot instead of vanishing. In a picture that `stands_still`, a pill has its full size or none.
+    pub(super) fn make_room_for(&mut self, later: &Self, stands_still: bool) {
         if let Look::Pill(pill, size) = &mut self.look
             && let Look::Pill(other, other_size) = &later.look
             && *other_size >= SIZE_MIN
@@ -36,7 +68,11 @@ impl Sprite<'_> {
             let free_width = 2.0 * offset.x.abs() - other_size * other.area().width();
             let free_height = 2.0 * offset.y.abs() - other_size * other.area().height();
             let fitting = (free_width / pill.area().width()).max(free_height / pill.area().height());
-            *size = fitting.clamp(0.0, *size);
+            *size = if stands_still && fitting < 1.0 {
+                0.0
+            } else {
+                fitting.clamp(0.0, *size)
+            };
             if *size < SIZE_MIN && matches!(self.state, State::InTransit(_)) {
                 self.look = Look::Dot;
             }

@@ -62,15 +62,14 @@ pub(super) fn sprites<'a>(frame: &Frame<'a>, followed: Option<Followed<'a>>) -> 
             && (travelers.len() > DETAILED_MAX || is_background || classifier.is_routine(traveler.routed))
     };
     let routine: Vec<bool> = travelers.iter().map(is_routine).collect();
-    let has_room =
-        frame.layout.scale.is_some() && routine.iter().filter(|is_routine| !**is_routine).count() <= PILLS_MAX;
+    let has_room = frame.layout.has_cards() && routine.iter().filter(|is_routine| !**is_routine).count() <= PILLS_MAX;
 
     let mut sprites = Vec::new();
     for (traveler, is_routine) in travelers.iter().zip(routine) {
         let look = if is_routine {
             Look::Routine
         } else if (has_room || traveler.is_held()) && traveler.status != Some(MessageStatus::Parked) {
-            Look::Pill(PillShape::new(view, frame.layout, traveler.routed.message), 1.0)
+            Look::Pill(PillShape::new(frame, traveler.routed), 1.0)
         } else {
             Look::Dot
         };
@@ -128,10 +127,7 @@ impl<'a> Traveler<'a> {
 
     fn sprite(&self, frame: &Frame<'_>, mut look: Look) -> Option<Sprite<'a>> {
         let RoutedMessage { from, to, .. } = self.routed;
-        let route = match &look {
-            Look::Pill(pill, _) => pill.route(frame.layout, from, to)?,
-            Look::Routine | Look::Dot => frame.layout.route(from, to)?,
-        };
+        let route = frame.layout.route(from, to)?;
         let reach = |place: f64| match &look {
             Look::Pill(pill, _) => pill.reach(&route, place),
             Look::Routine | Look::Dot => 0.0,

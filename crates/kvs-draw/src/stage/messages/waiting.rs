@@ -8,14 +8,14 @@ use kvs_process::store::invariant::LossReason;
 use kvs_sim::{TraceEvent, WaitingMessage};
 
 use super::pill::PillShape;
-use super::sprite::{Look, Sprite, State, is_hidden, place_of_loss};
+use super::sprite::{Look, SEARCH_STEP, Sprite, State, is_hidden, place_of_loss};
 use super::{DOT_RADIUS, HIT_RADIUS, MessageLayers};
 use crate::Selection;
 use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
 use crate::stage::frame::Frame;
 use crate::stage::labels::{Labels, Reach};
-use crate::stage::layout::Route;
+use crate::stage::route::Route;
 use crate::stage::shapes::{TabStop, arrowhead, button, circle, group, hit_circle, hit_rect, path, polyline};
 use crate::stage::style::{Class, Styled};
 
@@ -23,8 +23,6 @@ use crate::stage::style::{Class, Styled};
 const MESSAGES_MAX: usize = 60;
 /// The most messages from earlier rounds that a scene shows.
 const OLDER_IN_SCENE_MAX: usize = 3;
-/// The distance between two places on a route at which a pill is tried.
-const SEARCH_STEP: f64 = 4.0;
 /// The room around a pill, for its arrowhead and for a finger.
 const GAP: f64 = 4.0;
 /// How much of a card's border a pill may cover if its lane is too narrow.
@@ -33,7 +31,7 @@ const MENU_RADIUS: f64 = 7.5;
 const MENU_HIT_RADIUS: f64 = 11.0;
 const MENU_PATH: &str = "M-3.4 0h.01M0 0h.01M3.4 0h.01";
 
-pub(in crate::stage) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> MessageLayers {
+pub(in crate::stage) fn draw(frame: &Frame<'_>, labels: &mut Labels<'_>) -> MessageLayers {
     let mut layers = MessageLayers::default();
     add_losses(frame, &mut layers);
 
@@ -52,7 +50,7 @@ pub(in crate::stage) fn draw(frame: &Frame<'_>, labels: &mut Labels) -> MessageL
         if is_hidden(frame, routed) {
             continue;
         }
-        if let Some(route) = frame.layout.right_lane(routed.from, routed.to) {
+        if let Some(route) = frame.layout.route(routed.from, routed.to) {
             let drawing = WaitingDrawing { frame, message, route };
             drawing.add_to(&mut layers, labels);
         }
@@ -78,7 +76,7 @@ fn add_losses(frame: &Frame<'_>, layers: &mut MessageLayers) {
         if let Some(route) = frame.layout.route(routed.from, routed.to)
             && !is_heartbeat
         {
-            let pill = PillShape::new(frame.view, frame.layout, routed.message);
+            let pill = PillShape::new(frame, routed);
             let distance = place_of_loss(frame, routed, &route, lost.reason);
             let sprite = Sprite {
                 routed,
@@ -106,17 +104,17 @@ struct WaitingDrawing<'a> {
 }
 
 impl WaitingDrawing<'_> {
-    fn add_to(&self, layers: &mut MessageLayers, labels: &mut Labels) {
-        let Frame { view, layout, .. } = self.frame;
+    fn add_to(&self, layers: &mut MessageLayers, labels: &mut Labels<'_>) {
+        let view = self.frame.view;
         let envelope = self.message.envelope;
         let copies = match self.message.copies {
             1 => String::new(),
             copies => format!("{copies}× "),
         };
-        let plain = PillShape::new(view, layout, &envelope.message);
-        let signed = plain
-            .clone()
-            .with_footnote(format!("{copies}from {}{}", view.name(envelope.from), self.term()));
+        let routed = RoutedMessage::from_envelope(self.message.id, envelope);
+        let plain = PillShape::waiting(self.frame, routed, "");
+        let footnote = format!("{copies}from {}{}", view.name(envelope.from), self.term());
+        let signed = PillShape::waiting(self.frame, routed, &footnote);
         let door = self.route.at(self.route.length());
 
         // In a narrow lane, it matters more to be on the route than to name the sender, or to keep clear of the cards.
@@ -147,7 +145,7 @@ impl WaitingDrawing<'_> {
         layers.below_cards.push(trail);
         let area = Area::around(middle, pill.area().width(), pill.area().height());
         labels.reserve(area);
-        layers.held.push(area);
+        layers.waiting.push(area);
 
         let shape = group(Class::Message, middle)
             .hue(pill.hue)
@@ -161,7 +159,7 @@ impl WaitingDrawing<'_> {
     }
 
     /// Draws a message for whose pill there is no room.
-    fn dot(&self, layers: &MessageLayers, labels: &mut Labels) -> Element {
+    fn dot(&self, layers: &MessageLayers, labels: &mut Labels<'_>) -> Element {
         let size = Area::around(Point::ORIGIN, HIT_RADIUS, HIT_RADIUS);
         let place = self.place_on_route(size, 0.0, layers, labels);
         let middle = place.unwrap_or_else(|| self.route.at(self.route.length() - HIT_RADIUS));
@@ -173,13 +171,13 @@ impl WaitingDrawing<'_> {
 
     /// Reserves the place on the route that is nearest to the receiver, unless it is in the sender's half. It keeps
     /// `gap` away from cards and labels, and is clear of the other pills even if that is negative.
-    fn place_on_route(&self, size: Area, gap: f64, layers: &MessageLayers, labels: &mut Labels) -> Option<Point> {
+    fn place_on_route(&self, size: Area, gap: f64, layers: &MessageLayers, labels: &mut Labels<'_>) -> Option<Point> {
         let length = self.route.length();
         let distances = (0..).map(|step| length - f64::from(step) * SEARCH_STEP);
         distances
             .take_while(|distance| *distance > 0.4 * length)
             .map(|distance| Area::around(self.route.at(distance), size.width(), size.height()))
-            .filter(|wanted| !layers.held.iter().any(|pill| pill.overlaps(*wanted)))
+            .filter(|wanted| !layers.waiting.iter().any(|pill| pill.overlaps(*wanted)))
             .find_map(|wanted| labels.place(wanted.shrunk(-gap), Reach::Exact))
     }
 

@@ -15,16 +15,16 @@ use crate::stage::rumor::RumorState;
 use crate::stage::view::ClusterView;
 
 /// One server at the current moment.
-pub(super) struct Contents<'a> {
+pub(in crate::stage) struct Contents<'a> {
     view: &'a ClusterView<'a>,
     id: NodeId,
     /// `None` while the server is down.
     server: Option<&'a Server>,
-    pub(super) status: Option<StatusSnapshot>,
+    pub(in crate::stage) status: Option<StatusSnapshot>,
 }
 
 impl<'a> Contents<'a> {
-    pub(super) fn new(view: &'a ClusterView<'a>, id: NodeId) -> Self {
+    pub(in crate::stage) fn new(view: &'a ClusterView<'a>, id: NodeId) -> Self {
         let server = match &**view.world.node(id) {
             Node::Server(server) if view.world.is_up(id) => Some(server),
             _ => None,
@@ -37,7 +37,7 @@ impl<'a> Contents<'a> {
         }
     }
 
-    pub(super) fn values(&self) -> Option<Values<'a>> {
+    pub(in crate::stage) fn values(&self) -> Option<Values<'a>> {
         Some(Values {
             view: self.view,
             id: self.id,
@@ -47,7 +47,7 @@ impl<'a> Contents<'a> {
 
     /// Returns the color of the client who wrote the server's value of the latest key. Returns `None` if the server
     /// has no value, or one that its writer has since replaced.
-    pub(super) fn hue_of_value(&self) -> Option<Hue> {
+    pub(in crate::stage) fn hue_of_value(&self) -> Option<Hue> {
         let key = self.view.latest_key?;
         let response = self.server.filter(|server| !server.hides_values())?.read(key);
         let values = response.values()?;
@@ -65,12 +65,12 @@ impl<'a> Contents<'a> {
         hues.find(|hue| *hue != MUTED_HUE)
     }
 
-    pub(super) fn rumor_state(&self) -> Option<RumorState> {
+    pub(in crate::stage) fn rumor_state(&self) -> Option<RumorState> {
         self.view.rumor()?.state_of(self.id)
     }
 
     /// Describes what the reader has done to a server that is still running.
-    pub(super) fn fault(&self) -> Option<String> {
+    pub(in crate::stage) fn fault(&self) -> Option<String> {
         let world = self.view.world;
         let offset_ms = world.clock_offset_us(self.id) / 1_000;
         let speed_percent = world.clock_speed(self.id);
@@ -87,7 +87,7 @@ impl<'a> Contents<'a> {
     }
 
     /// Returns the ways to write the server's term, from the most detailed to the shortest.
-    pub(super) fn term_words(&self) -> Vec<String> {
+    pub(in crate::stage) fn term_words(&self) -> Vec<String> {
         let Some(status) = &self.status else { return Vec::new() };
         let shows_term =
             self.view.options.cards.shows_field("term") || self.view.config.role(self.id) == Role::Proposer;
@@ -104,14 +104,14 @@ impl<'a> Contents<'a> {
     }
 
     /// Returns the server's role, unless all servers of its kind have the same.
-    pub(super) fn role(&self) -> Option<&'static str> {
+    pub(in crate::stage) fn role(&self) -> Option<&'static str> {
         let role = self.status.as_ref()?.role;
         let is_obvious = matches!(role, ServerRole::Replica | ServerRole::Acceptor | ServerRole::Proxy);
         (!is_obvious).then(|| role.name())
     }
 
     /// Says what kind of server this is, if its name doesn't: `shard B`, or the `replica` of a store with acceptors.
-    pub(super) fn kind(&self) -> Option<String> {
+    pub(in crate::stage) fn kind(&self) -> Option<String> {
         let config = self.view.config;
         match config.shard_size() {
             // Such a shard is named after its only server.
@@ -123,7 +123,7 @@ impl<'a> Contents<'a> {
     }
 
     /// Like [`kind`](Self::kind), but only for a shard with a name of its own.
-    pub(super) fn kind_with_name(&self) -> Option<String> {
+    pub(in crate::stage) fn kind_with_name(&self) -> Option<String> {
         if self.view.config.shard_size() == Some(1) {
             return None;
         }
@@ -132,7 +132,7 @@ impl<'a> Contents<'a> {
 
     /// Says that the latest key belongs to this server, if it does. A crashed server has no shard map, so this asks the
     /// first one that has.
-    pub(super) fn ownership_words(&self) -> Vec<String> {
+    pub(in crate::stage) fn ownership_words(&self) -> Vec<String> {
         let view = self.view;
         let mut statuses = view.servers.iter().map(|server| view.world.node(*server).status());
         let map = statuses.find_map(|status| Some(status.shards?.map));
@@ -143,13 +143,13 @@ impl<'a> Contents<'a> {
     }
 
     /// Whether the server has a crown. A lone server has no followers, so it gets none.
-    pub(super) fn leads(&self) -> bool {
+    pub(in crate::stage) fn leads(&self) -> bool {
         self.status.as_ref().is_some_and(|status| status.leads) && self.view.config.group_size() > 1
     }
 
     /// Names the server that this one has voted for, unless the card has a line for that anyway, or the election has
     /// ended before the latest action.
-    pub(super) fn vote(&self) -> Option<String> {
+    pub(in crate::stage) fn vote(&self) -> Option<String> {
         let status = self.status.as_ref()?;
         if status.term.is_none() || status.leads || !self.view.options.cards.fields.is_empty() {
             return None;
@@ -173,7 +173,7 @@ impl<'a> Contents<'a> {
 
     /// Returns the ways to say what the server is busy with, or waits for other than answers. An idle shard says
     /// if the latest key would be here.
-    pub(super) fn activity(&self) -> Vec<String> {
+    pub(in crate::stage) fn activity(&self) -> Vec<String> {
         if self.values().is_some_and(|values| values.has_siblings()) {
             let wordings = ["neither writer saw the other", "concurrent writes", "concurrent"];
             return wordings.map(String::from).into();
@@ -195,7 +195,7 @@ impl<'a> Contents<'a> {
     }
 
     /// Returns at most `count` tallies of answers that the server is counting, or has just counted.
-    pub(super) fn tallies(&self, count: usize) -> Vec<Tally> {
+    pub(in crate::stage) fn tallies(&self, count: usize) -> Vec<Tally> {
         let Some(server) = self.server else { return Vec::new() };
         let progress = self.view.player.progress();
         let mut tallies: Vec<Tally> = match self.view.player.episode() {

@@ -13,12 +13,12 @@ use crate::stage::rumor::RumorState;
 use crate::stage::view::ClusterView;
 
 /// The shortest request queue that is shown. A shorter one would flicker with every request.
-pub(super) const QUEUE_LENGTH_MIN: usize = 2;
+pub(in crate::stage) const QUEUE_LENGTH_MIN: usize = 2;
 /// If a server has more keys than this, screen readers hear only how many there are.
 const LISTED_MAX: usize = 12;
 
 /// Says in a few words what a server is busy with, if anything.
-pub(super) fn describe_activity(view: &ClusterView<'_>, server: NodeId) -> Option<String> {
+pub(in crate::stage) fn describe_activity(view: &ClusterView<'_>, server: NodeId) -> Option<String> {
     let status = view.world.node(server).status();
     if let Some(shards) = status.shards
         && let Some(words) = describe_resharding(view.config, server, shards)
@@ -91,7 +91,7 @@ fn describe_resharding(config: &ClusterConfig, server: NodeId, shards: ShardStat
 }
 
 /// Describes a server in sentences, for screen readers.
-pub(super) fn describe_server(view: &ClusterView<'_>, server: NodeId) -> String {
+pub(in crate::stage) fn describe_server(view: &ClusterView<'_>, server: NodeId) -> String {
     let world = view.world;
     let name = view.name(server);
     let role = view.config.role(server).title();

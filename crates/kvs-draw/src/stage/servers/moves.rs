@@ -1,7 +1,4 @@
-//! Shows on a server's card which keys a new shard map moves there, and which it moves away.
-//!
-//! If the card has a row for each key, the key's note says where it comes from or goes. Otherwise, the names of the
-//! keys take the place of the values. Only if even those don't fit, they are counted.
+//! Finds the keys that a new shard map moves to a server, and those that it moves away.
 
 use kvs_process::model::Key;
 use kvs_process::process::NodeId;
@@ -9,30 +6,27 @@ use kvs_process::routing::view::Shard;
 use kvs_process::status::StorageRef;
 
 use super::values::{Line, Values};
-use crate::geometry::Area;
 use crate::keyspace::{KeyMove, shard_label};
-use crate::markup::{Element, element};
-use crate::stage::shapes::{Anchor, FONT_SIZE_MIN, Phrase, line_height};
 use crate::stage::view::ClusterView;
 
 /// The keys on a server that come from one other shard, or go to one.
-pub(super) struct MovedKeys {
+pub(in crate::stage) struct MovedKeys {
     is_incoming: bool,
     /// The name of the other shard.
     peer: String,
-    pub(super) keys: Vec<Key>,
+    pub(in crate::stage) keys: Vec<Key>,
 }
 
 impl MovedKeys {
     /// Says where the keys come from or go, as in `from Tokyo`.
-    pub(super) fn route(&self) -> String {
+    pub(in crate::stage) fn route(&self) -> String {
         let direction = if self.is_incoming { "from" } else { "to" };
         format!("{direction} {}", self.peer)
     }
 }
 
 /// Returns the moved keys that have reached a server, and those that it has yet to hand over.
-pub(super) fn moves_of(view: &ClusterView<'_>, id: NodeId) -> Vec<MovedKeys> {
+pub(in crate::stage) fn moves_of(view: &ClusterView<'_>, id: NodeId) -> Vec<MovedKeys> {
     let (Some(server), Some(home)) = (view.world.node(id).as_server(), view.config.home_shard(id)) else {
         return Vec::new();
     };
@@ -69,24 +63,15 @@ fn peer_name(view: &ClusterView<'_>, shard: &Shard) -> String {
 }
 
 /// The keys of a server that gains or loses some.
-pub(super) struct MovingKeys<'a> {
+pub(in crate::stage) struct MovingKeys<'a> {
     values: &'a Values<'a>,
     moves: Vec<MovedKeys>,
     staying: Vec<Key>,
 }
 
-/// A text that begins on a new line, such as `from Tokyo: name, pin`.
-#[derive(Clone)]
-struct KeyList<'a> {
-    heading: String,
-    keys: Vec<&'a Key>,
-    /// Whether the keys stand out.
-    is_moving: bool,
-}
-
 impl<'a> MovingKeys<'a> {
     /// Returns `None` if the server has no key that moves.
-    pub(super) fn of(values: &'a Values<'a>) -> Option<Self> {
+    pub(in crate::stage) fn of(values: &'a Values<'a>) -> Option<Self> {
         let moves = moves_of(values.view, values.id);
         if moves.is_empty() {
             return None;
@@ -96,8 +81,13 @@ impl<'a> MovingKeys<'a> {
         Some(Self { values, moves, staying })
     }
 
+    /// Returns the number of keys that don't move.
+    pub(in crate::stage) fn staying_count(&self) -> usize {
+        self.staying.len()
+    }
+
     /// Returns the lines of all keys, the moving ones first. Returns `None` if there are more than `lines_max`.
-    pub(super) fn lines(&self, lines_max: usize) -> Option<Vec<Line>> {
+    pub(in crate::stage) fn lines(&self, lines_max: usize) -> Option<Vec<Line>> {
         let moving: usize = self.moves.iter().map(|moved| moved.keys.len()).sum();
         if moving + self.staying.len() > lines_max {
             return None;
@@ -129,118 +119,4 @@ impl<'a> MovingKeys<'a> {
             None => self.values.lines_of(key),
         }
     }
-
-    /// Draws the most detailed summary that fits into the `room`, in a font of at most this size.
-    pub(super) fn draw_names(&self, room: Area, font_size: f64) -> Element {
-        let sizes = [font_size, f64::midpoint(font_size, FONT_SIZE_MIN), FONT_SIZE_MIN];
-        for summary in self.summaries() {
-            if let Some(drawn) = sizes.into_iter().find_map(|size| draw_lists(&summary, room, size)) {
-                return drawn;
-            }
-        }
-        element("g")
-    }
-
-    /// Returns the ways to sum up the keys, from the most detailed to the shortest.
-    fn summaries(&self) -> [Vec<KeyList<'_>>; 6] {
-        let mut by_peer = Vec::new();
-        let mut counts_by_peer = Vec::new();
-        for moved in &self.moves {
-            by_peer.push(KeyList::moving(
-                format!("{}:", moved.route()),
-                moved.keys.iter().collect(),
-            ));
-            counts_by_peer.push(KeyList::count(moved.keys.len(), &moved.route()));
-        }
-
-        let mut by_direction = Vec::new();
-        let mut counts_by_direction = Vec::new();
-        for (is_incoming, word) in [(true, "new"), (false, "leaving")] {
-            let moves = self.moves.iter().filter(|moved| moved.is_incoming == is_incoming);
-            let keys: Vec<&Key> = moves.flat_map(|moved| &moved.keys).collect();
-            if !keys.is_empty() {
-                counts_by_direction.push(KeyList::count(keys.len(), word));
-                by_direction.push(KeyList::moving(format!("{word}:"), keys));
-            }
-        }
-
-        let staying = KeyList {
-            heading: "staying:".into(),
-            keys: self.staying.iter().collect(),
-            is_moving: false,
-        };
-        let with_staying = |rest| {
-            by_peer
-                .iter()
-                .cloned()
-                .chain((!self.staying.is_empty()).then_some(rest))
-        };
-        [
-            with_staying(staying).collect(),
-            with_staying(KeyList::count(self.staying.len(), "staying")).collect(),
-            by_peer,
-            by_direction,
-            counts_by_peer,
-            counts_by_direction,
-        ]
-    }
-}
-
-impl<'a> KeyList<'a> {
-    fn moving(heading: String, keys: Vec<&'a Key>) -> Self {
-        Self {
-            heading,
-            keys,
-            is_moving: true,
-        }
-    }
-
-    fn count(count: usize, words: &str) -> Self {
-        Self::moving(format!("{count} {words}"), Vec::new())
-    }
-
-    /// Breaks the list into lines of this width. A single name may be wider.
-    fn wrapped(&self, width: f64, size: f64) -> Vec<Phrase> {
-        let append = |line: Phrase, words: &str| {
-            if self.is_moving {
-                line.strong(words)
-            } else {
-                line.muted(words)
-            }
-        };
-        let mut lines = Vec::new();
-        let mut line = Phrase::new().muted(&self.heading);
-        for (index, key) in self.keys.iter().enumerate() {
-            let comma = if index + 1 < self.keys.len() { "," } else { "" };
-            let longer = append(line.clone(), &format!(" {key}{comma}"));
-            if longer.width(size) <= width {
-                line = longer;
-            } else {
-                lines.push(line);
-                line = append(Phrase::new(), &format!("{key}{comma}"));
-            }
-        }
-        lines.push(line);
-        lines
-    }
-}
-
-/// Returns `None` if the lists don't fit into the `room`.
-fn draw_lists(lists: &[KeyList<'_>], room: Area, size: f64) -> Option<Element> {
-    let lines: Vec<Phrase> = lists.iter().flat_map(|list| list.wrapped(room.width(), size)).collect();
-    let height = line_height(size);
-    if lines.len() as f64 * height > room.height() || lines.iter().any(|line| line.width(size) > room.width()) {
-        return None;
-    }
-
-    let mut drawn = element("g");
-    let mut row = Area {
-        bottom: room.top + height,
-        ..room
-    };
-    for line in lines {
-        drawn = drawn.child(line.draw(Anchor::Start.place_in(row), size, Anchor::Start));
-        row = row.lifted(-height);
-    }
-    Some(drawn)
 }

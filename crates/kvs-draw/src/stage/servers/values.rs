@@ -10,27 +10,30 @@ use kvs_sim::schedule::CardChoices;
 use kvs_sim::words::{field_words, with_slot};
 
 use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue_of_term};
-use crate::stage::layout::KEYS_MAX;
 use crate::stage::rumor::RumorState;
 use crate::stage::view::ClusterView;
 use crate::vocabulary::plain;
 
+/// No card has room for more keys than this, unless its author has chosen them, so the others aren't even read.
+const KEYS_MAX: usize = 6;
+/// How many of a store's own fields a card shows, unless the author chooses.
+pub(in crate::stage) const FIELDS_MAX: usize = 2;
 /// Stands for the value of a field that has none.
 const UNSET: &str = "–";
 /// Stands before each value of a key but the first.
 const SIBLING_LABEL: &str = "and ";
 
 /// One line of a card, such as `cart = milk`.
-pub(super) struct Line {
+pub(in crate::stage) struct Line {
     /// The words before the value, with their space.
-    pub(super) label: String,
-    pub(super) value: String,
-    pub(super) hue: Hue,
+    pub(in crate::stage) label: String,
+    pub(in crate::stage) value: String,
+    pub(in crate::stage) hue: Hue,
     /// If the value is a set: its elements, each with the color of its writer.
-    pub(super) elements: Vec<(String, Hue)>,
+    pub(in crate::stage) elements: Vec<(String, Hue)>,
     /// The ways to write the small print after the value, from the most detailed to the shortest.
-    pub(super) notes: Vec<String>,
-    pub(super) cell: Cell,
+    pub(in crate::stage) notes: Vec<String>,
+    pub(in crate::stage) cell: Cell,
 }
 
 impl Line {
@@ -47,26 +50,26 @@ impl Line {
     }
 
     /// Whether the line continues the key of the line before it.
-    pub(super) fn is_sibling(&self) -> bool {
+    pub(in crate::stage) fn is_sibling(&self) -> bool {
         self.label == SIBLING_LABEL
     }
 
     /// Whether the line has more than a name.
-    pub(super) fn is_set(&self) -> bool {
+    pub(in crate::stage) fn is_set(&self) -> bool {
         self.value != UNSET
     }
 }
 
 /// The data of one server.
-pub(super) struct Values<'a> {
-    pub(super) view: &'a ClusterView<'a>,
-    pub(super) id: NodeId,
-    pub(super) server: &'a Server,
+pub(in crate::stage) struct Values<'a> {
+    pub(in crate::stage) view: &'a ClusterView<'a>,
+    pub(in crate::stage) id: NodeId,
+    pub(in crate::stage) server: &'a Server,
 }
 
 impl Values<'_> {
     /// Returns the keys that have a value or a tombstone, as far as the author shows them.
-    pub(super) fn keys(&self) -> Vec<Key> {
+    pub(in crate::stage) fn keys(&self) -> Vec<Key> {
         let mut keys = self.server.storage().keys();
         for deleted in self.server.status().tombstones {
             if !keys.contains(deleted) {
@@ -81,7 +84,7 @@ impl Values<'_> {
     }
 
     /// Returns at most `lines_max` lines, and the number of those that it leaves out.
-    pub(super) fn lines(&self, lines_max: usize) -> (Vec<Line>, usize) {
+    pub(in crate::stage) fn lines(&self, lines_max: usize) -> (Vec<Line>, usize) {
         let keys = self.keys();
 
         // The keys that the reader cares about are the last to be left out, but all keep their order.
@@ -93,8 +96,9 @@ impl Values<'_> {
             )
         });
         let mut shown = Vec::new();
-        let mut left_out = keys.len().saturating_sub(KEYS_MAX);
-        for index in ranked.into_iter().take(KEYS_MAX) {
+        let keys_max = KEYS_MAX.max(self.view.options.cards.keys.len());
+        let mut left_out = keys.len().saturating_sub(keys_max);
+        for index in ranked.into_iter().take(keys_max) {
             let lines = self.lines_of(&keys[index]);
             // Some of a key's siblings would pass for its whole value. Only the first key is worth that.
             if !shown.is_empty() && shown.len() + lines.len() > lines_max {
@@ -114,7 +118,7 @@ impl Values<'_> {
     }
 
     /// Returns a line for each value of a stored key, or one that says why it has none.
-    pub(super) fn lines_of(&self, key: &Key) -> Vec<Line> {
+    pub(in crate::stage) fn lines_of(&self, key: &Key) -> Vec<Line> {
         let mut lines = self.merged_lines(key).unwrap_or_else(|| self.plain_lines(key));
         if lines.is_empty() {
             lines.push(self.missing(key));
@@ -150,7 +154,7 @@ impl Values<'_> {
     }
 
     /// Whether the server keeps several values of the latest key, because none of their writes has seen another.
-    pub(super) fn has_siblings(&self) -> bool {
+    pub(in crate::stage) fn has_siblings(&self) -> bool {
         let Some(key) = self.view.latest_key else { return false };
         let parts = self.server.storage().parts(key);
         parts
@@ -159,7 +163,7 @@ impl Values<'_> {
     }
 
     /// Whether the server has nothing under the key that a client has used last.
-    pub(super) fn lacks_latest_key(&self) -> bool {
+    pub(in crate::stage) fn lacks_latest_key(&self) -> bool {
         let key = self.view.latest_key;
         key.is_some_and(|key| self.server.read(key).values() == Some(&[]))
     }
@@ -228,7 +232,7 @@ impl Values<'_> {
         }
     }
 
-    pub(super) fn line(&self, key: &Key, value: &Value) -> Line {
+    pub(in crate::stage) fn line(&self, key: &Key, value: &Value) -> Line {
         self.labeled(key, plain(value.as_str()), self.view.hue_of_value(key, value))
     }
 
@@ -331,7 +335,7 @@ impl Values<'_> {
     }
 
     /// Returns the lines of the fields that the author has asked for, or else of the server's first fields.
-    pub(super) fn field_lines(&self) -> Vec<Line> {
+    pub(in crate::stage) fn field_lines(&self) -> Vec<Line> {
         let offered = self.server.status().into_fields();
         let wanted = &self.view.options.cards.fields;
         if wanted.is_empty() {
@@ -437,7 +441,7 @@ impl Values<'_> {
 }
 
 /// Returns the words before the value of a key.
-pub(super) fn label_of(key: &Key) -> String {
+pub(in crate::stage) fn label_of(key: &Key) -> String {
     // A state machine without keys lists its state under the empty key.
     if key.as_str().is_empty() {
         String::new()
@@ -447,7 +451,7 @@ pub(super) fn label_of(key: &Key) -> String {
 }
 
 /// Returns the ways to say on a server's card where a shard map puts a key.
-pub(super) fn hash_words(view: &ClusterView<'_>, server: NodeId, map: &ShardMap, key: &Key) -> Vec<String> {
+pub(in crate::stage) fn hash_words(view: &ClusterView<'_>, server: NodeId, map: &ShardMap, key: &Key) -> Vec<String> {
     let count = map.view().shards.len();
     if count == 1 {
         Vec::new()

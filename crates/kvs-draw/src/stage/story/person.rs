@@ -1,170 +1,157 @@
-//! Selects a person's card: her latest request in the words of its button, and what has come of it.
+//! Selects a person's card: her latest request in the story's words, what has come of it, and her buttons.
 
-use kvs_layout::cluster::{Card, Piece, Row};
+use std::fmt;
+
+use kvs_layout::cluster::{Button, Card, Piece};
 use kvs_layout::{Icon, Style};
-use kvs_process::client::ClientNode;
-use kvs_process::model::transaction::TransactionOp;
-use kvs_process::model::{KVSOperation, KVSResponse, Outcome, Value};
+use kvs_process::message::Message;
+use kvs_process::model::OperationKind;
 use kvs_process::process::NodeId;
-use kvs_sim::check::{AnomalyKind, all_lost_writes};
-use kvs_sim::{Input, Operation};
+use kvs_sim::{Input, Operation, TraceEvent};
 
-use super::Story;
-use crate::colors::{BAD_HUE, GOOD_HUE, Hue, MUTED_HUE};
-use crate::stage::speech::Speaker;
+use super::reply::{Reply, anomaly_of};
+use crate::stage::detail::Detail;
+use crate::stage::options::RequestButton;
+use crate::stage::plot::StoryRun;
 use crate::stage::view::ClusterView;
-use crate::vocabulary::{plain, request_words, values_words};
+use crate::vocabulary::request_words;
 
-pub(super) fn card(view: &ClusterView<'_>, client: NodeId, story: &Story) -> Card {
-    let hue = view.hue_of(client);
-    let notification = Speaker { view, client }.notification();
-    let rows = match (notification, shown_request(view, client, story)) {
-        (Some(speech), _) => vec![vec![Piece::Words(speech.words, Style::BODY)]],
-        (None, Some((number, operation))) => {
-            let asked = Piece::Words(words_for(view, operation), Style::BODY);
-            [vec![vec![asked]], outcome(view, *number, operation)].concat()
-        }
-        (None, None) => Vec::new(),
+/// How many of the latest trace entries are searched for a notification.
+const ENTRIES_MAX: usize = 5_000;
+/// With more people than this, they show only their names when the servers do.
+const DETAILED_PEOPLE_MAX: usize = 4;
+
+/// What a person's card says.
+pub(in crate::stage) struct Speech {
+    /// Her request, her wish or her latest notification.
+    subject: Option<String>,
+    reply: Option<Reply>,
+}
+
+pub(super) fn card(view: &ClusterView<'_>, client: NodeId, detail: Detail) -> Card {
+    Speech::of(view, client).into_card(view, client, detail)
+}
+
+/// Returns a card that is about as large as the one after a button has been pressed. Unless the run `is_foreseen`,
+/// it has room for a request in plain words that gets no reply.
+pub(super) fn card_after(view: &ClusterView<'_>, button: &RequestButton, detail: Detail, is_foreseen: bool) -> Card {
+    let op = button.next_op(view.player);
+    let (subject, reply) = if is_foreseen {
+        (
+            view.options.request_words(button.client, &op, button.call.to),
+            Reply::confirmed(),
+        )
+    } else {
+        (request_words(&op), Reply::unknown())
     };
-    Card {
-        title: vec![
-            Piece::Icon(Icon::Person, hue),
-            Piece::Words(view.name(client).into(), Style::NAME.in_hue(hue)),
-        ],
-        slots: vec![rows],
-        ..Card::default()
+    let speech = Speech {
+        subject: Some(subject),
+        reply: Some(reply),
+    };
+    speech.into_card(view, button.client, detail)
+}
+
+impl Speech {
+    pub(in crate::stage) fn of(view: &ClusterView<'_>, client: NodeId) -> Self {
+        let notification = notification(view, client);
+        match shown_request(view, client) {
+            Some((number, operation)) if notification.is_none() => Self {
+                subject: Some(words_for(view, operation)),
+                reply: Some(Reply::to(view, *number, operation)),
+            },
+            _ => Self {
+                subject: notification.or_else(|| view.options.words.wish_of(view.name(client)).map(String::from)),
+                reply: None,
+            },
+        }
+    }
+
+    pub(in crate::stage) fn is_empty(&self) -> bool {
+        self.subject.is_none()
+    }
+
+    fn into_card(self, view: &ClusterView<'_>, client: NodeId, detail: Detail) -> Card {
+        let hue = view.hue_of(client);
+        let button = |(_, request): (usize, &RequestButton)| Button {
+            icon: None,
+            label: request.text(view.player, view.options),
+            hue,
+        };
+        let buttons: Vec<Button> = view.options.buttons_of(client).map(button).collect();
+
+        // Her only button already says what she has asked for.
+        let is_on_button = matches!(&buttons[..], [only] if Some(&only.label) == self.subject.as_ref());
+        let is_tight = matches!(detail, Detail::Essential | Detail::Name) && !view.options.is_scene;
+        let mut rows = Vec::new();
+        if detail > Detail::Name || view.people.len() <= DETAILED_PEOPLE_MAX {
+            let subject = self
+                .subject
+                .filter(|_| self.reply.is_none() || !(is_on_button || is_tight));
+            rows.extend(subject.map(|words| vec![Piece::Words(words, Style::BODY)]));
+            rows.extend(self.reply.map(|reply| reply.into_row(is_tight)));
+        }
+        Card {
+            title: vec![
+                Piece::Icon(Icon::Person, hue),
+                Piece::Words(view.name(client).into(), Style::NAME.in_hue(hue)),
+            ],
+            slots: vec![rows],
+            buttons,
+            ..Card::default()
+        }
+    }
+}
+
+/// Says it in one line, such as `check the seat: gets free, out of date`.
+impl fmt::Display for Speech {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(self.subject.as_deref().unwrap_or_default())?;
+        self.reply.iter().try_for_each(|reply| write!(f, ": {reply}"))
     }
 }
 
 /// Returns a person's latest request with its number in the history, unless it has only set the story up. That is the
 /// case if she makes another later, and this one has ended as planned, before any fault.
-pub(super) fn shown_request<'a>(
-    view: &ClusterView<'a>,
-    client: NodeId,
-    story: &Story,
-) -> Option<&'a (usize, Operation)> {
+pub(super) fn shown_request<'a>(view: &ClusterView<'a>, client: NodeId) -> Option<&'a (usize, Operation)> {
     let numbered = view.player.own_operation_of(client)?;
     let (number, operation) = numbered;
     let inputs = view.player.past_inputs().iter();
     let mut earlier = inputs.take_while(|(at, _)| at.time <= operation.called);
-    let follows_fault = earlier.any(|(_, input)| matches!(input, Input::Cut(_) | Input::Crash(_) | Input::Pause(_)));
-    let is_setup = operation.is_answered_by(story.start)
-        && story.later_clients.contains(&client)
-        && !follows_fault
+    let acts_later = |run: &StoryRun| operation.is_answered_by(run.start()) && run.later_clients.contains(&client);
+    let is_setup = view.options.story_run().is_some_and(acts_later)
+        && !earlier.any(|(_, input)| matches!(input, Input::Cut(_) | Input::Crash(_) | Input::Pause(_)))
         && anomaly_of(view, *number).is_none();
     (!is_setup).then_some(numbered)
 }
 
-/// Returns the kind of the run's latest anomaly, if that is about the operation with this number.
-pub(super) fn anomaly_of(view: &ClusterView<'_>, number: usize) -> Option<AnomalyKind> {
-    let anomaly = view.player.anomaly()?;
-    (anomaly.subject == number).then_some(anomaly.kind)
+/// Describes a new subscription or its latest notification, unless a call or a reply has followed it.
+fn notification(view: &ClusterView<'_>, client: NodeId) -> Option<String> {
+    if !view.config.supports(OperationKind::Subscribe) {
+        return None;
+    }
+    let mut recent = view.player.trace().iter().rev().take(ENTRIES_MAX);
+    let latest = recent.find(|entry| match entry.event {
+        TraceEvent::ToOutside { node, .. } | TraceEvent::Input(Input::Watch { client: node, .. }) => node == client,
+        _ => false,
+    })?;
+    match &latest.event {
+        TraceEvent::ToOutside {
+            message: Message::Noticed(report),
+            ..
+        } => Some(format!("notified: {:#}", report.notice)),
+        TraceEvent::Input(Input::Watch { watch, .. }) if watch.is_on => {
+            Some(format!("subscribes at {}", view.name(watch.server)))
+        }
+        _ => None,
+    }
 }
 
-/// Prefers the label of the author's button for the same request.
 fn words_for(view: &ClusterView<'_>, operation: &Operation) -> String {
-    let buttons = view.options.buttons_of(operation.client()).map(|(_, button)| button);
-    let same: Vec<_> = buttons.filter(|button| button.call.op == *operation.op()).collect();
     let mut inputs = view.player.past_inputs().iter().rev();
     let call = inputs.find_map(|(at, input)| match input {
         Input::Call { client, call } if *client == operation.client() && at.time <= operation.called => Some(call),
         _ => None,
     });
-    // A label may name the server, as in "read in Tokyo".
-    let button = same
-        .iter()
-        .find(|button| call.is_some_and(|call| call.to == button.call.to));
-    let label = button.and_then(|button| button.label.clone());
-    label.unwrap_or_else(|| request_words(operation.op()))
-}
-
-/// The outcome is the largest text. If the client is mistaken about it, the truth is.
-fn outcome(view: &ClusterView<'_>, number: usize, operation: &Operation) -> Vec<Row> {
-    let Some(ended) = &operation.ended else {
-        let mut rows = vec![vec![Piece::Words("waits…".into(), Style::BODY)]];
-        let queued = view.player.waiting_calls(operation.client());
-        rows.extend((queued > 0).then(|| remark(&format!("+{queued} queued"), MUTED_HUE)));
-        return rows;
-    };
-    let response = match &ended.outcome {
-        Outcome::Ok(response) => response,
-        Outcome::Unavailable => return vec![large("no reply", BAD_HUE)],
-        Outcome::Maybe | Outcome::MaybeClosed => {
-            return vec![large("no reply", BAD_HUE), remark("outcome unknown", MUTED_HUE)];
-        }
-    };
-
-    let anomaly = anomaly_of(view, number);
-    let is_wrong = anomaly == Some(AnomalyKind::WrongAnswer);
-    let client = view.world.node(operation.client()).as_client();
-    let is_uncommitted = client.is_some_and(ClientNode::is_in_transaction) && !operation.op().puts().is_empty();
-    if response.refusal().is_some() {
-        vec![large("refused", Hue::None)]
-    } else if anomaly == Some(AnomalyKind::LostWrite) || is_lost(view, operation) {
-        vec![large("lost", BAD_HUE), remark("although confirmed", BAD_HUE)]
-    } else if *operation.op() == KVSOperation::Transaction(TransactionOp::Abort) {
-        vec![large("aborted", Hue::None)]
-    } else if is_uncommitted {
-        vec![large("not committed", MUTED_HUE)]
-    } else if response.is_confirmation() && is_wrong {
-        vec![large("went through", BAD_HUE)]
-    } else if response.is_confirmation() {
-        vec![[large("confirmed", GOOD_HUE), vec![Piece::Icon(Icon::Check, GOOD_HUE)]].concat()]
-    } else {
-        answer(view, operation, response, is_wrong)
-    }
-}
-
-/// Whether a confirmed write is gone. A later anomaly, such as the read that misses it, doesn't bring it back.
-fn is_lost(view: &ClusterView<'_>, write: &Operation) -> bool {
-    let Some(run) = view.player.checked_run() else {
-        return false;
-    };
-    let lost = all_lost_writes(&run, &|key| write.op().writes(key), &|_, _| false);
-    lost.iter().any(|operation| operation.id == write.id)
-}
-
-fn answer(view: &ClusterView<'_>, operation: &Operation, response: &KVSResponse, is_wrong: bool) -> Vec<Row> {
-    let gets = |words: &str, hue| [vec![Piece::Words("gets".into(), Style::BODY)], large(words, hue)].concat();
-    let (KVSOperation::Get(key), Some(values)) = (operation.op(), response.values()) else {
-        let hue = if is_wrong { BAD_HUE } else { Hue::None };
-        return vec![gets(&plain(&response.to_string()), hue)];
-    };
-    let mut words = values_words(values);
-    if let KVSResponse::GetAt(found) = response {
-        words += &view.version_suffix(found.version);
-    }
-    // A single server would never give several values, but a store that keeps them does so on purpose.
-    let is_wrong = is_wrong && values.len() <= 1;
-    let hue = match values {
-        _ if is_wrong => BAD_HUE,
-        [only] => view.strong_hue_of_value(key, only),
-        _ => Hue::None,
-    };
-    let mut rows = vec![gets(&words, hue)];
-    if is_wrong && is_out_of_date(view, operation, values) {
-        rows.push(remark("out of date", BAD_HUE));
-    }
-    rows
-}
-
-/// Whether a read has found a value that another had replaced, with a confirmation, before the read began.
-fn is_out_of_date(view: &ClusterView<'_>, read: &Operation, found: &[Value]) -> bool {
-    let (Some(key), [value]) = (read.op().key(), found) else {
-        return false;
-    };
-    let earlier = || view.player.history().latest(read.called);
-    let Some(write) = earlier().find(|write| write.op().puts().contains(&(key, value))) else {
-        return false;
-    };
-    earlier()
-        .any(|later| later.op().writes(key) && later.is_answered_by(read.called) && write.is_answered_by(later.called))
-}
-
-fn large(words: &str, hue: Hue) -> Row {
-    vec![Piece::Words(words.into(), Style::VALUE.in_hue(hue))]
-}
-
-fn remark(words: &str, hue: Hue) -> Row {
-    vec![Piece::Words(words.into(), Style::LABEL.in_hue(hue))]
+    let server = call.and_then(|call| call.to);
+    view.options.request_words(operation.client(), operation.op(), server)
 }

@@ -12,20 +12,24 @@ use std::iter::successors;
 
 use kvs_explain::rounds::pill_of;
 use kvs_layout::cluster::MessageState;
-use kvs_process::message::{Pill, Tone};
-use kvs_process::model::{KVSOperation, Outcome, Write};
+use kvs_player::FlightPhase;
+use kvs_process::message::Tone;
+use kvs_process::model::{Outcome, Write};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::LossReason;
+use kvs_process::time::Time;
 use kvs_sim::Operation;
 use kvs_sim::check::AnomalyKind;
 
-use super::Story;
-use super::person::{anomaly_of, shown_request};
+use super::person::shown_request;
+use super::reply::anomaly_of;
 use super::trips::{self, Trip, TripEnd};
-use crate::colors::{BAD_HUE, GOOD_HUE, Hue, MUTED_HUE};
+use crate::colors::{BAD_HUE, Hue, MUTED_HUE};
 use crate::hidden::hides_message;
+use crate::stage::detail::WIRED_PEERS_MAX;
+use crate::stage::message_words::{hue_of, label_of};
+use crate::stage::plot::StoryRun;
 use crate::stage::view::ClusterView;
-use crate::vocabulary::{plain, values_words};
 
 /// How many of the latest trace entries are searched.
 const ENTRIES_MAX: usize = 5_000;
@@ -39,17 +43,21 @@ pub(super) struct Trace {
     pub(super) state: MessageState,
 }
 
-pub(super) fn select(view: &ClusterView<'_>, story: &Story) -> Vec<Trace> {
-    let shown = view
-        .people
-        .iter()
-        .filter_map(|person| shown_request(view, *person, story));
+pub(super) fn select(view: &ClusterView<'_>) -> Vec<Trace> {
+    // A reader who is the network has all messages in front of her.
+    if view.has_traffic() || (view.player.sim().is_by_hand() && !view.options.is_still) {
+        return Vec::new();
+    }
+    let shown = view.people.iter().filter_map(|person| shown_request(view, *person));
     let mut requests: Vec<&(usize, Operation)> = shown.collect();
     requests.sort_by_key(|(number, _)| Reverse(*number));
+    if requests.is_empty() {
+        return Vec::new();
+    }
     let trace = view.player.trace();
     let selector = Selector {
         view,
-        story,
+        start: view.options.story_run().map_or(Time::ZERO, StoryRun::start),
         requests,
         trips: trips::read(&trace[trace.len().saturating_sub(ENTRIES_MAX)..]),
     };
@@ -65,15 +73,35 @@ pub(super) fn select(view: &ClusterView<'_>, story: &Story) -> Vec<Trace> {
             chosen.push(trip);
         }
     }
+    if !view.options.is_still {
+        let busy = busy_links(view, &chosen);
+        chosen.retain(|trip| !busy.iter().any(|[one, other]| trip.joins(*one) && trip.joins(*other)));
+    }
     chosen
         .into_iter()
         .map(|trip| selector.trace_of(trip, &changes))
         .collect()
 }
 
+/// Returns the links on which a pill moves. Their traces give way to it.
+fn busy_links(view: &ClusterView<'_>, chosen: &[&Trip<'_>]) -> Vec<[NodeId; 2]> {
+    let open = chosen.iter().filter(|trip| trip.end == TripEnd::Open);
+    let mut links: Vec<[NodeId; 2]> = open.map(|trip| [trip.from, trip.to]).collect();
+    if let Some(followed) = view.player.retimed() {
+        let shown = followed.flights().into_iter();
+        let moving = shown
+            .filter(|shown| shown.phase == FlightPhase::Flying)
+            .map(|shown| shown.flight);
+        let flights = moving.chain(followed.round().into_iter().flat_map(|round| &round.flights));
+        links.extend(flights.map(|flight| [flight.from, flight.to]));
+    }
+    links
+}
+
 struct Selector<'a> {
     view: &'a ClusterView<'a>,
-    story: &'a Story,
+    /// When the setup ends.
+    start: Time,
     /// The requests that the people's cards show, newest first, with their numbers in the history.
     requests: Vec<&'a (usize, Operation)>,
     trips: Vec<Trip<'a>>,
@@ -96,7 +124,7 @@ impl<'a> Selector<'a> {
         let world = self.view.world;
         let matters = |trip: &&Trip<'_>| match trip.end {
             TripEnd::Open | TripEnd::Arrived(_) => false,
-            TripEnd::Lost(_) if self.request_of(trip).is_none() || self.is_vain_retry(trip) => false,
+            TripEnd::Lost(_) if self.request_of(trip).is_none() || self.is_needless_retry(trip) => false,
             TripEnd::Lost(LossReason::Cut) => world.is_cut(trip.from, trip.to),
             TripEnd::Lost(LossReason::Down) => !world.is_up(trip.to),
             TripEnd::Lost(_) => !self.has_arrived_anyway(trip),
@@ -110,8 +138,8 @@ impl<'a> Selector<'a> {
         arrived.any(|trip| trip.has_way_of(lost) && trip.message == lost.message)
     }
 
-    /// Whether a person has tried another server in vain, after her request had reached one.
-    fn is_vain_retry(&self, lost: &Trip<'_>) -> bool {
+    /// Whether a lost message is a client's retry at another server, after an earlier attempt had arrived.
+    fn is_needless_retry(&self, lost: &Trip<'_>) -> bool {
         let mut earlier = self.trips.iter().take_while(|trip| trip.id != lost.id);
         let is_same_request = |trip: &Trip<'_>| trip.from == lost.from && trip.request == lost.request;
         !self.view.config.is_server(lost.from)
@@ -122,7 +150,7 @@ impl<'a> Selector<'a> {
     /// seem to be a part of that request.
     fn add_chains<'b>(&'b self, chosen: &mut Vec<&'b Trip<'a>>) {
         for (number, operation) in &self.requests {
-            if operation.is_answered_by(self.story.start) {
+            if operation.is_answered_by(self.start) {
                 continue;
             }
             let is_foreign = |other: &&&Trip<'_>| self.request_of(other).is_none_or(|(own, _)| own != number);
@@ -179,7 +207,7 @@ impl<'a> Selector<'a> {
             seen.push(carried);
             let stored = server.read(&carried.key);
             let is_kept = carried.is_reflected_in(stored.values().unwrap_or_default());
-            if is_kept && at > self.story.start && self.view.config.is_server(trip.from) {
+            if is_kept && at > self.start && self.view.config.is_server(trip.from) {
                 change = Some(trip);
             }
         }
@@ -203,7 +231,11 @@ impl<'a> Selector<'a> {
 
     fn is_visible(&self, trip: &Trip<'_>) -> bool {
         let is_shown = |node| self.view.servers.contains(node) || self.view.people.contains(node);
+        // In a larger cluster, the outlines of quorums say which servers have answered.
+        let is_outlined = self.view.options.shows_quorums && self.view.servers.len() > WIRED_PEERS_MAX;
+        let is_between_servers = self.view.config.is_server(trip.from.max(trip.to));
         trip.from != trip.to
+            && !(is_outlined && is_between_servers)
             && is_shown(&trip.from)
             && is_shown(&trip.to)
             && trip.message.is_between_nodes()
@@ -221,7 +253,7 @@ impl<'a> Selector<'a> {
         Trace {
             from: trip.from,
             to: trip.to,
-            label: self.label_of(trip),
+            label: label_of(self.view, trip.message),
             hue: self.hue_of(trip),
             state,
         }
@@ -240,38 +272,17 @@ impl<'a> Selector<'a> {
         changes.iter().all(|change| change.id != trip.id) && changes.iter().any(outdates)
     }
 
-    /// A message that carries a value says only that value. A request keeps its label when it is forwarded.
-    fn label_of(&self, trip: &Trip<'_>) -> String {
-        let pill = pill_of(trip.message);
-        let served = self.request_of(trip).map(|(_, operation)| operation.op());
-        let request = match (trip.message.as_request(), served) {
-            (Some(request), _) => Some(&request.op),
-            (None, Some(op)) if Pill::of_request(op).text == pill.text => Some(op),
-            (None, _) => None,
-        };
-        let found = trip.message.as_response().and_then(|response| response.result.values());
-        let carried = self.carried_by(trip).and_then(|write| write.value.as_ref());
-        match (request, found, carried) {
-            (Some(KVSOperation::Put(_, value)), ..) => plain(value.as_str()),
-            (Some(KVSOperation::Get(key)), ..) => format!("{}?", plain(key.as_str())),
-            (None, Some(values), _) => values_words(values),
-            (None, None, Some(value)) if pill.tone == Tone::Neutral => plain(value.as_str()),
-            _ => plain(&self.view.player.names().replace_ids(&pill.text)),
-        }
-    }
-
     fn hue_of(&self, trip: &Trip<'_>) -> Hue {
         let view = self.view;
         let found = trip.message.as_response().and_then(|response| response.result.values());
         let anomaly = self.request_of(trip).and_then(|(number, _)| anomaly_of(view, *number));
         let is_wrong = anomaly == Some(AnomalyKind::WrongAnswer) && found.is_some_and(|values| values.len() <= 1);
-        let writer = view.recent_writes.write_in(trip.message).map(|recent| recent.client);
-        let owner = writer.or(trip.request.map(|request| request.client.node));
-        match pill_of(trip.message).tone {
+        match (hue_of(view, trip.message), trip.request) {
             _ if is_wrong => BAD_HUE,
-            Tone::Yes => GOOD_HUE,
-            Tone::No => MUTED_HUE,
-            Tone::Neutral => owner.map_or(MUTED_HUE, |client| view.hue_of(client)),
+            (MUTED_HUE, Some(request)) if pill_of(trip.message).tone == Tone::Neutral => {
+                view.hue_of(request.client.node)
+            }
+            (hue, _) => hue,
         }
     }
 }

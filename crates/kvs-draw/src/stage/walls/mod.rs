@@ -1,29 +1,32 @@
 //! Draws each partition as a wall, instead of a mark on every link that it cuts.
 //!
-//! A wall keeps the shape in which the reader drew it. A partition that comes from a schedule, a link or a menu gets a
-//! loop. Walls that look alike act alike: one that only separates servers, and lets clients pass, is dotted.
+//! A wall keeps the shape in which the reader drew it. A partition that comes from a schedule, a link or a menu gets
+//! the layout's straight walls where there is room for them, and else a loop. A loop that only separates servers, and lets
+//! clients pass, is dotted.
 
-mod cuts;
 mod region;
 mod stroke;
 
 use std::ops::Range;
 
+use kvs_layout::Line;
+use kvs_layout::cluster::{self, DrawnWall};
 use kvs_process::process::NodeId;
 use kvs_sim::Links;
 
-pub use self::cuts::Cuts;
-use self::cuts::{is_partition, separates, sides_of};
 pub(super) use self::region::Region;
 pub(super) use self::stroke::Stroke;
 use super::cluster::Stage;
-use super::labels::{Labels, Reach};
-use super::layout::{Layout, Route};
-use super::shapes::{TabStop, button, group, hit_rect, path, polyline, rect, text};
+use super::cuts::{Cuts, is_wall, separates, sides_of};
+use super::labels::{Labels, Reach, area_of, fill_with_handle};
+use super::layout::Layout;
+use super::route::Route;
+use super::shapes::{TabStop, button, path, polyline};
 use super::style::{Class, Styled};
 use super::view::ClusterView;
+use crate::colors::BAD_HUE;
 use crate::geometry::{Area, Point, Segment, point};
-use crate::markup::Element;
+use crate::markup::{Element, element};
 
 /// The distances to try between a loop and the nodes on both of its sides.
 const LOOP_CLEARANCES: [f64; 2] = [7.0, 4.0];
@@ -32,11 +35,9 @@ const EDGE_GAP: f64 = 5.0;
 /// The distances to try by which one side of a loop moves outward.
 const RUN_UPS: [f64; 3] = [36.0, 22.0, 10.0];
 /// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross there.
-pub(super) const CUT_POSITION: f64 = 0.41;
-const BUTTON_SIZE: Point = point(38.0, 18.0);
-const BUTTON_FONT_SIZE: f64 = 13.0;
-/// How far the clickable area extends beyond the button.
-const BUTTON_HIT_MARGIN: f64 = 9.0;
+const CUT_POSITION: f64 = 0.41;
+/// The distance between the places on a wall at which its button is tried.
+const BUTTON_STEP: f64 = 12.0;
 
 /// The shape in which the reader has drawn a partition.
 #[derive(Clone, Debug)]
@@ -54,13 +55,13 @@ impl Sketch {
         Some(Self {
             cut,
             region,
-            bounds: stage.layout.whole,
+            bounds: stage.layout.whole(),
         })
     }
 
     fn still_fits(&self, stage: &Stage<'_>) -> bool {
         let cut_now = partition(&stage.view, &nodes_in(stage, &self.region));
-        self.bounds == stage.layout.whole && cut_now.as_ref() == Some(&self.cut)
+        self.bounds == stage.layout.whole() && cut_now.as_ref() == Some(&self.cut)
     }
 }
 
@@ -89,7 +90,10 @@ struct Wall {
     /// The index of the wall's cut among the [`Cuts`].
     index: usize,
     cut: Links,
+    /// The areas inside the wall. A straight wall has none.
     regions: Vec<Region>,
+    /// The straight parts of the wall, and the places at which the layout has crossed out its links.
+    edges: Vec<Segment>,
     /// Whether clients get across, because the cut only has servers.
     lets_clients_pass: bool,
     /// The routes that connect the separate loops of one side.
@@ -99,59 +103,71 @@ struct Wall {
 /// All walls on the stage.
 pub(super) struct Walls {
     walls: Vec<Wall>,
-    bounds: Area,
+    /// The straight walls, and the places at which cut links end.
+    pub(super) marks: cluster::Walls,
+    /// The same places, by the nodes of their links.
+    ends: Vec<([NodeId; 2], Point)>,
 }
 
 impl Walls {
     pub(super) fn new(stage: &Stage<'_>, sketches: &[Sketch]) -> Self {
-        let mut walls = Vec::new();
-        for (index, cut) in Cuts::new(stage.view.player).standing.into_iter().enumerate() {
-            let regions = match sketches
+        let Stage { view, layout, .. } = stage;
+        let straight = layout.has_wires.then(|| layout.places.walls(&stage.moment, &[]).lines);
+        let straight = straight.unwrap_or_default();
+        let cuts = Cuts::new(view.player).standing.into_iter().enumerate();
+        let mut walls: Vec<Wall> = cuts
+            .filter_map(|(index, cut)| Wall::new(stage, index, cut, sketches, &straight))
+            .collect();
+
+        let mut drawn = Vec::new();
+        for wall in &walls {
+            drawn.extend(wall.regions.iter().map(|region| {
+                DrawnWall {
+                    outline: region
+                        .corners
+                        .iter()
+                        .chain(region.corners.first())
+                        .map(|corner| (*corner).into())
+                        .collect(),
+                    sides: sides_of(&wall.cut)
+                        .iter()
+                        .map(|side| layout.roster.indices_of(side))
+                        .collect(),
+                }
+            }));
+        }
+        let marks = layout.places.walls(&stage.moment, &drawn);
+        let node = |index: usize| layout.roster.nodes()[index];
+        let crossings = marks.crossings.iter();
+        let ends: Vec<([NodeId; 2], Point)> = crossings.map(|end| (end.link.map(node), end.at.into())).collect();
+        for wall in walls.iter_mut().filter(|wall| wall.regions.is_empty()) {
+            let straight = marks
+                .lines
                 .iter()
-                .find(|sketch| sketch.cut == *cut && sketch.still_fits(stage))
-            {
-                Some(sketch) => vec![sketch.region.clone()],
-                None if let Some(regions) = regions_of_wall(stage, cut) => regions,
-                None => continue,
-            };
-            walls.push(Wall {
-                index,
-                cut: cut.clone(),
-                lets_clients_pass: stage
-                    .view
-                    .people
-                    .iter()
-                    .any(|person| !sides_of(cut).concat().contains(person)),
-                tunnels: tunnels(stage, cut, &regions),
-                regions,
-            });
+                .filter(|line| belongs_to(line, &wall.cut, layout))
+                .map(|line| [line.points[0].into(), line.points[1].into()]);
+            let crossed = ends
+                .iter()
+                .filter(|([one, other], _)| separates(&wall.cut, *one, *other));
+            let edges = straight.chain(crossed.map(|(_, at)| [*at, *at]));
+            wall.edges = edges.map(|[from, to]| Segment { from, to }).collect();
         }
-        Self {
-            walls,
-            bounds: stage.layout.whole,
-        }
+        Self { walls, marks, ends }
     }
 
-    /// Whether a point is on the tinted side of a wall.
-    pub(super) fn encloses(&self, at: Point) -> bool {
-        self.walls
-            .iter()
-            .flat_map(|wall| &wall.regions)
-            .any(|region| region.contains(at))
-    }
-
-    pub(super) fn is_between(&self, one: NodeId, other: NodeId) -> bool {
-        self.walls.iter().any(|wall| separates(&wall.cut, one, other))
-    }
-
-    /// Returns how far a message gets on a cut link: to the first wall that cuts the link, or else to its bar.
+    /// Returns how far a message gets on a cut link: to the first mark on that link, or else to a wall that cuts it.
     pub(super) fn stop(&self, from: NodeId, to: NodeId, route: &Route) -> f64 {
-        let mut edges = Vec::new();
-        for wall in self.walls.iter().filter(|wall| separates(&wall.cut, from, to)) {
-            edges.extend(wall.regions.iter().flat_map(Region::edges));
-        }
-        let bar = if from < to { CUT_POSITION } else { 1.0 - CUT_POSITION };
-        route.first_crossing(&edges).unwrap_or(bar * route.length())
+        let own = self
+            .ends
+            .iter()
+            .filter(|(link, _)| link.contains(&from) && link.contains(&to));
+        let first_mark = own.map(|(_, at)| route.nearest_to(*at)).reduce(f64::min);
+        let parting = self.walls.iter().filter(|wall| separates(&wall.cut, from, to));
+        let edges: Vec<Segment> = parting.flat_map(|wall| wall.edges.iter().copied()).collect();
+        let share = if from < to { CUT_POSITION } else { 1.0 - CUT_POSITION };
+        first_mark
+            .or_else(|| route.first_crossing(&edges))
+            .unwrap_or(share * route.length())
     }
 
     /// Returns the part of a route that only passes under walls, as distances from its start.
@@ -179,65 +195,97 @@ impl Walls {
         elements
     }
 
-    /// Draws a button on each wall that heals it. If it can, it keeps clear of the `lanes`, on which messages die.
-    pub(super) fn draw_buttons(&self, view: &ClusterView<'_>, lanes: &[Segment], labels: &mut Labels) -> Vec<Element> {
+    /// Draws a button on each wall that heals it. If it can, it keeps clear of the `lanes`, on which messages travel.
+    pub(super) fn draw_buttons(
+        &self,
+        view: &ClusterView<'_>,
+        lanes: &[Segment],
+        labels: &mut Labels<'_>,
+    ) -> Vec<Element> {
         if view.options.is_locked {
             return Vec::new();
         }
         let mut elements = Vec::new();
         for wall in &self.walls {
-            let Some(at) = self.place_button(wall, lanes, labels) else {
+            let handle = labels.handle("Heal", BAD_HUE);
+            let places = wall.places();
+            let attempts = [
+                (Reach::Exact, lanes),
+                (Reach::Near, lanes),
+                (Reach::Exact, &[]),
+                (Reach::Far, &[]),
+            ];
+            let found = attempts.into_iter().find_map(|(reach, lanes)| {
+                let mut areas = places.iter().map(|at| area_of(&handle, *at));
+                areas.find_map(|area| labels.place_off(lanes, area, reach))
+            });
+            let Some(middle) = found.or(places.first().copied()) else {
                 continue;
             };
+
             let sides: Vec<String> = sides_of(&wall.cut).iter().map(|side| view.list(side)).collect();
-            let heal = group(Class::Heal, at)
+            let heal = element("g")
+                .class(Class::Heal)
                 .key(format!("wall {}", wall.index))
-                .with("data-wall", wall.index.to_string())
-                .child(hit_rect(button_area(Point::ORIGIN), BUTTON_HIT_MARGIN))
-                .child(rect(Class::Body, button_area(Point::ORIGIN), 4.0))
-                .child(text(Point::ORIGIN, BUTTON_FONT_SIZE, "heal"));
+                .with("data-wall", wall.index.to_string());
             let label = format!("Partition: {}. Press Enter to heal it.", sides.join(" apart from "));
-            elements.push(button(heal, TabStop::Yes, label));
+            elements.push(button(fill_with_handle(heal, handle, middle), TabStop::Yes, label));
         }
         elements
     }
+}
 
-    /// Takes the highest free place on a wall, or else one near it.
-    fn place_button(&self, wall: &Wall, lanes: &[Segment], labels: &mut Labels) -> Option<Point> {
-        let visible = self.bounds.shrunk(BUTTON_SIZE.y / 2.0);
-        let mut places = Vec::new();
-        for edge in wall.regions.iter().flat_map(Region::edges) {
-            if let Some(edge) = edge.clipped_to(visible) {
-                places.extend([0.0, 0.25, 0.5, 0.75, 1.0].map(|fraction| edge.at(fraction)));
-            }
-        }
-        places.sort_by(|one, other| one.y.total_cmp(&other.y));
-
-        let attempts = [
-            (Reach::Exact, lanes),
-            (Reach::Near, lanes),
-            (Reach::Exact, &[]),
-            (Reach::Far, &[]),
-        ];
-        attempts.into_iter().find_map(|(reach, lanes)| {
-            places
+impl Wall {
+    /// Returns `None` if the cut isn't drawn as a wall. If one of the `straight` walls shows it, its edges are still
+    /// unknown.
+    fn new(stage: &Stage<'_>, index: usize, cut: &Links, sketches: &[Sketch], straight: &[Line]) -> Option<Self> {
+        let Stage { view, layout, .. } = stage;
+        let regions = match sketches
+            .iter()
+            .find(|sketch| sketch.cut == *cut && sketch.still_fits(stage))
+        {
+            Some(sketch) => vec![sketch.region.clone()],
+            None if is_wall(view, cut) && straight.iter().any(|line| belongs_to(line, cut, layout)) => Vec::new(),
+            None => regions_of_wall(stage, cut)?,
+        };
+        let visible = |edge: Segment| edge.clipped_to(layout.whole());
+        Some(Self {
+            index,
+            cut: cut.clone(),
+            edges: regions.iter().flat_map(Region::edges).filter_map(visible).collect(),
+            lets_clients_pass: view
+                .people
                 .iter()
-                .find_map(|at| labels.place_off(lanes, button_area(*at), reach))
+                .any(|person| !sides_of(cut).concat().contains(person)),
+            tunnels: tunnels(stage, cut, &regions),
+            regions,
         })
+    }
+
+    /// Returns places along the wall, the highest first.
+    fn places(&self) -> Vec<Point> {
+        let mut places: Vec<Point> = Vec::new();
+        for edge in &self.edges {
+            let distances = (0..).map(|step| f64::from(step) * BUTTON_STEP);
+            let along = distances.take_while(|distance| *distance <= edge.length());
+            places.extend(along.map(|distance| edge.from + edge.direction() * distance));
+        }
+        places.dedup_by(|next, previous| next.distance(*previous) < BUTTON_STEP / 2.0);
+        places.sort_by(|one, other| one.y.total_cmp(&other.y));
+        places
     }
 }
 
-fn button_area(middle: Point) -> Area {
-    Area::around(middle, BUTTON_SIZE.x, BUTTON_SIZE.y)
+/// Whether a straight wall crosses a link of a cut.
+fn belongs_to(wall: &Line, cut: &Links, layout: &Layout) -> bool {
+    let nodes = layout.roster.nodes();
+    let mut links = wall.nodes.chunks(2);
+    links.any(|link| separates(cut, nodes[link[0]], nodes[link[1]]))
 }
 
 /// Returns the regions that a wall for this cut encloses, or `None` if the cut isn't drawn as a wall.
 pub(super) fn regions_of_wall(stage: &Stage<'_>, cut: &Links) -> Option<Vec<Region>> {
-    // If a server is on neither side, messages can go around, so a wall would promise too much.
-    let servers = &stage.view.servers;
-    let nodes = sides_of(cut).concat();
-    let is_wall = servers.iter().all(|server| nodes.contains(server)) && (is_partition(cut) || servers.len() == 2);
-    is_wall.then(|| regions_of(stage, sides_of(cut)))
+    is_wall(&stage.view, cut).then(|| regions_of(stage, sides_of(cut)))
 }
 
 /// Returns regions that enclose each side of a partition but the largest.
@@ -262,7 +310,7 @@ fn loops_around(inside: &[Area], outside: &[Area], layout: &Layout) -> Vec<Regio
         return vec![region];
     }
     let tightest = LOOP_CLEARANCES[LOOP_CLEARANCES.len() - 1];
-    if layout.scale.is_none() {
+    if !layout.has_cards() {
         return inside.chunks(1).map(|dot| Region::around(dot, tightest)).collect();
     }
 
@@ -294,14 +342,14 @@ fn loops_around(inside: &[Area], outside: &[Area], layout: &Layout) -> Vec<Regio
 fn one_loop(inside: &[Area], outside: &[Area], layout: &Layout) -> Option<Region> {
     let mut rectangle = Area::enclosing(&Area::corners_of(inside));
     // The lanes of a grid must stay outside, because other sites use them.
-    if !layout.shares_lanes() {
+    if !layout.places.shares_lanes() {
         rectangle = with_run_up(rectangle, outside);
     }
     for areas in [&[rectangle], inside] {
         for clearance in LOOP_CLEARANCES {
             let region = Region::around(areas, clearance);
             if !outside.iter().any(|card| region.touches(card.shrunk(-clearance))) {
-                return Some(region.squeezed_into(layout.whole.shrunk(EDGE_GAP)));
+                return Some(region.squeezed_into(layout.whole().shrunk(EDGE_GAP)));
             }
         }
     }
@@ -328,7 +376,7 @@ fn with_run_up(mut rectangle: Area, outside: &[Area]) -> Area {
 
 /// Returns a route to each loop from the first one of its side, to show that messages get through between them.
 fn tunnels(stage: &Stage<'_>, cut: &Links, regions: &[Region]) -> Vec<Route> {
-    if regions.len() < 2 || stage.layout.scale.is_none() {
+    if regions.len() < 2 || !stage.layout.has_cards() {
         return Vec::new();
     }
     let residents: Vec<NodeId> = regions

@@ -95,7 +95,7 @@ impl Region {
     }
 
     /// Whether the region has any part of an area.
-    pub(super) fn touches(&self, area: Area) -> bool {
+    pub(in crate::stage) fn touches(&self, area: Area) -> bool {
         self.contains(area.middle()) || self.edges().any(|edge| edge.crosses(area))
     }
 

@@ -5,7 +5,7 @@
 
 use super::region::Region;
 use crate::geometry::{Area, Point, Segment};
-use crate::stage::layout::Route;
+use crate::stage::route::Route;
 
 /// Points that are closer together than this only record the trembling of the hand.
 const SPACING_MIN: f64 = 5.0;

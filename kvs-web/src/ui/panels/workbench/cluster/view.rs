@@ -15,7 +15,7 @@ use crate::ui::gesture::{Gesture, PRIMARY_BUTTON, key_on_stage, part_of};
 use crate::ui::panels::board::{diagram_button, target};
 use crate::ui::panels::workbench::banner::{Banner, BannerKind};
 use crate::ui::panels::workbench::widgets::{button, caption};
-use crate::ui::pointer::position_in;
+use crate::ui::pointer::position_in_picture;
 
 impl LiveCluster {
     pub(super) fn render(&self, ctx: &Context<Self>, mode: LiveMode) -> Html {
@@ -238,6 +238,6 @@ fn on_click(ctx: &Context<LiveCluster>, action: LiveAction) -> Callback<MouseEve
 
 #[expect(clippy::cast_possible_truncation, reason = "whole pixels are precise enough")]
 fn pixel_in(picture: &Element, event: &PointerEvent) -> Option<(i32, i32)> {
-    let position = position_in(picture, event)?;
+    let position = position_in_picture(picture, event)?;
     Some((position.x as i32, position.y as i32))
 }

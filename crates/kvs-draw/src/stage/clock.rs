@@ -5,15 +5,19 @@
 
 use std::f64::consts::{FRAC_PI_2, TAU};
 
-use crate::geometry::{Area, Point, Segment, point};
+use kvs_layout::{Item, PanelKind};
+use kvs_process::process::NodeId;
+
+use super::cluster::Stage;
+use crate::geometry::{Point, Segment};
 use crate::markup::Element;
 use crate::stage::shapes::{circle, group, hit_circle, line, path};
 use crate::stage::style::{Class, Styled};
 
-const RADIUS: f64 = 15.0;
-const HIT_RADIUS: f64 = 22.0;
-const HAND_LENGTH: f64 = 11.0;
-const TICKS_PATH: &str = "M0-15v2M0 15v-2M-15 0h2M15 0h-2";
+const RADIUS: f64 = 13.0;
+const HIT_RADIUS: f64 = 20.0;
+const HAND_LENGTH: f64 = 9.5;
+const TICKS_PATH: &str = "M0-13v2M0 13v-2M-13 0h2M13 0h-2";
 /// The offset that a full turn of the hand stands for.
 const FULL_TURN_US: f64 = 4e6;
 /// When the reader drags the hand, the offset snaps to multiples of this.
@@ -24,16 +28,20 @@ pub(crate) struct Clock {
 }
 
 impl Clock {
-    /// Puts a clock on the top edge of a card, between its name and its term, and inside the stage.
-    pub(crate) fn on(card: Area) -> Self {
-        let above = card.at(point(0.2, -1.0)) - point(0.0, RADIUS / 2.0);
-        Self {
-            center: point(above.x, above.y.max(RADIUS + 1.0)),
-        }
+    pub(super) fn at(center: Point) -> Self {
+        Self { center }
     }
 
-    pub(super) fn area(&self) -> Area {
-        Area::around(self.center, 2.0 * RADIUS, 2.0 * RADIUS)
+    /// Returns the clock on a server's card, if it has one.
+    pub(super) fn on(stage: &Stage<'_>, server: NodeId) -> Option<Self> {
+        let nodes = [stage.layout.roster.index_of(server)?];
+        let sheet = stage.sheet();
+        let mut parts = sheet.items.iter().flat_map(|item| match item {
+            Item::Panel(card) if card.nodes == nodes => &card.children[..],
+            _ => &[],
+        });
+        let dial = parts.find(|part| matches!(part, Item::Panel(dial) if dial.kind == PanelKind::Dial))?;
+        Some(Self::at(dial.area().center().into()))
     }
 
     pub(super) fn draw(&self, offset_us: i64) -> Element {

@@ -4,6 +4,7 @@ use crate::geometry::{EPSILON, Point, Segment};
 
 /// The number of straight pieces that round a corner.
 const PIECES_PER_CORNER: u32 = 5;
+const CORNER_RADIUS: f64 = 11.0;
 
 /// A line from the border of one card to the border of another. Places on it are distances from its start.
 #[derive(Clone, Debug, PartialEq)]
@@ -14,8 +15,11 @@ pub(crate) struct Route {
 }
 
 impl Route {
-    /// Returns the route from `start` to `end` by way of some corners, which are rounded with this radius.
-    pub(super) fn new(start: Point, corners: &[Point], end: Point, radius: f64) -> Self {
+    /// Returns the route through these points, with round corners. It needs at least two.
+    pub(super) fn new(points: &[Point]) -> Option<Self> {
+        let &[start, ref corners @ .., end] = points else {
+            return None;
+        };
         let mut turns = vec![start];
         for &corner in corners {
             if corner.distance(turns[turns.len() - 1]) > 0.5 && corner.distance(end) > 0.5 {
@@ -26,11 +30,11 @@ impl Route {
 
         let mut points = vec![start];
         for turn in turns.windows(3) {
-            points.extend(rounded_corner(turn[0], turn[1], turn[2], radius));
+            points.extend(rounded_corner(turn[0], turn[1], turn[2]));
         }
         points.push(end);
         let length = segments(&points).map(Segment::length).sum();
-        Self { points, length }
+        Some(Self { points, length })
     }
 
     pub(crate) fn points(&self) -> &[Point] {
@@ -74,6 +78,23 @@ impl Route {
         points
     }
 
+    /// Returns the place on the route that is nearest to a point.
+    pub(crate) fn nearest_to(&self, point: Point) -> f64 {
+        let mut nearest = (0.0, f64::INFINITY);
+        let mut start = 0.0;
+        for segment in self.segments() {
+            let along = (point - segment.from)
+                .dot(segment.direction())
+                .clamp(0.0, segment.length());
+            let distance = (segment.from + segment.direction() * along).distance(point);
+            if distance < nearest.1 {
+                nearest = (start + along, distance);
+            }
+            start += segment.length();
+        }
+        nearest.0
+    }
+
     /// Returns the place where the route first crosses one of these lines.
     pub(crate) fn first_crossing(&self, lines: &[Segment]) -> Option<f64> {
         let mut distance = 0.0;
@@ -113,13 +134,13 @@ fn segments(points: &[Point]) -> impl Iterator<Item = Segment> {
 }
 
 /// Returns the points of a quadratic Bézier curve that replaces a corner. A straight line needs none.
-fn rounded_corner(before: Point, corner: Point, after: Point, radius: f64) -> Vec<Point> {
+fn rounded_corner(before: Point, corner: Point, after: Point) -> Vec<Point> {
     let backward = corner.direction_to(before);
     let forward = corner.direction_to(after);
     if backward.dot(forward) < -0.9999 {
         return Vec::new();
     }
-    let radius = radius
+    let radius = CORNER_RADIUS
         .min(corner.distance(before) / 2.0)
         .min(corner.distance(after) / 2.0);
     let start = corner + backward * radius;

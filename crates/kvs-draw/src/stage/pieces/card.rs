@@ -3,17 +3,20 @@
 use kvs_explain::rounds::Cell;
 use kvs_sim::schedule::CardChoices;
 
-use super::contents::Contents;
-use super::moves::MovingKeys;
 use super::pen::{Pen, Rows};
-use super::values::{Line, Values};
+use super::shape::CROWN_EMS;
+use super::text::{Anchor, FONT_SIZE_MIN, Phrase, text_width};
 use super::{log, rumor, tally};
 use crate::colors::{BAD_HUE, Hue, MUTED_HUE, hue_of_term};
 use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
-use crate::stage::layout::{CROWN_EMS, is_chain};
-use crate::stage::shapes::{Anchor, FONT_SIZE_MIN, Phrase, group, path, text_width};
+use crate::stage::servers::contents::Contents;
+use crate::stage::servers::moves::MovingKeys;
+use crate::stage::servers::rumor::{hue, words};
+use crate::stage::servers::values::{Line, Values};
+use crate::stage::shapes::{group, path};
 use crate::stage::style::{Class, Styled};
+use crate::stage::topology::is_chain;
 use crate::stage::view::ClusterView;
 
 /// A crown around the origin.
@@ -25,9 +28,8 @@ const NOTE_GAP: f64 = 5.0;
 /// How much larger than the name a value is written, if it fits.
 const VALUE_FACTOR: f64 = 1.08;
 
-/// Draws what is inside a server's card, around the origin. `has_heading` says that the server's kind is written above
-/// its column.
-pub(super) fn draw(pen: Pen<'_>, contents: &Contents<'_>, has_heading: bool) -> Vec<Element> {
+/// Draws what is inside a server's card, around the origin.
+pub(super) fn draw(pen: Pen<'_>, contents: &Contents<'_>) -> Vec<Element> {
     let mut card = Card::new(pen, contents);
     let beside_name = card.add_name();
     if pen.view.world.is_up(pen.server) {
@@ -35,7 +37,7 @@ pub(super) fn draw(pen: Pen<'_>, contents: &Contents<'_>, has_heading: bool) -> 
         card.add_state();
         if let Some(room) = free_room {
             let room = card.add_rumor_sign(room);
-            card.add_leftovers(room, has_heading);
+            card.add_leftovers(room);
         }
     } else if !pen.shape.is_bare && !card.add_disk(beside_name) {
         card.add_crash();
@@ -134,10 +136,10 @@ impl<'a> Card<'a> {
         let widths = remarks.map(|remark| Phrase::new().muted(remark).width(shape.small_font_size()));
         let room = beside.widened(0.0, -widths.reduce(f64::min).unwrap_or(0.0));
         let (at, taken) = self.place_of_sign(room, rumor::SIGN_EMS * shape.font_size);
-        let sign = rumor::sign(state, rumor::hue(view, news), at, shape.font_size);
+        let sign = rumor::sign(state, hue(view, news), at, shape.font_size);
         self.elements.push(sign.key("rumor sign"));
         if view.options.cards.fields.is_empty() {
-            self.rumor_words = rumor::wordings(state);
+            self.rumor_words = vec![words(state).into()];
         }
         beside.left += taken;
         beside
@@ -145,9 +147,9 @@ impl<'a> Card<'a> {
 
     /// Puts a remark that has found no row `beside` the name, or else the server's kind. The words for a rumor take
     /// whatever room is left.
-    fn add_leftovers(&mut self, beside: Area, has_heading: bool) {
+    fn add_leftovers(&mut self, beside: Area) {
         let has_remark = self.pen.shape.footer_lines == 0 && self.add_remark(beside, Anchor::End);
-        let is_taken = has_remark || (!has_heading && self.add_kind(beside));
+        let is_taken = has_remark || self.add_kind(beside);
 
         let mut rooms = (!is_taken).then_some(beside).into_iter().chain(self.free_row);
         let words = rooms.find_map(|room| self.pen.small_print(&self.rumor_words, MUTED_HUE, room, Anchor::Start));
@@ -342,32 +344,10 @@ impl<'a> Card<'a> {
     }
 
     fn add_values(&mut self, values: &Values<'_>) {
-        let shape = self.pen.shape;
-        let Some(moving) = MovingKeys::of(values) else {
-            let (lines, left_out) = values.lines(shape.value_lines);
-            return self.add_lines("values", &lines, left_out, shape.value_lines);
-        };
-        match moving
-            .lines(shape.value_lines)
-            .filter(|lines| self.has_room_for_notes(lines))
-        {
-            Some(lines) => self.add_lines("values", &lines, 0, shape.value_lines),
-            None => {
-                let room = self.rows.next(shape.value_lines as f64 * shape.line_height());
-                self.add("values", moving.draw_names(room, shape.small_font_size()));
-            }
-        }
-    }
-
-    /// Whether each of these values can have its note, either below or beside it.
-    fn has_room_for_notes(&self, lines: &[Line]) -> bool {
-        let shape = self.pen.shape;
-        let size = shape.small_font_size();
-        let fits_beside = |line: &Line| {
-            let note = Phrase::new().muted(line.notes.last().map_or("", String::as_str));
-            phrase_of(line).width(size) + NOTE_GAP + note.width(size) <= shape.width - 2.0 * shape.padding()
-        };
-        rows_with_notes(lines) <= shape.value_lines || lines.iter().all(fits_beside)
+        let row_count = self.pen.shape.value_lines;
+        let moving = MovingKeys::of(values).and_then(|moving| moving.lines(row_count));
+        let (lines, left_out) = moving.map_or_else(|| values.lines(row_count), |lines| (lines, 0));
+        self.add_lines("values", &lines, left_out, row_count);
     }
 
     /// On a card with a single line, puts a tally in the place of the value while rounds play. Returns whether it does.

@@ -4,18 +4,20 @@ use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_sim::world::World;
 
-use super::contents::Contents;
-use super::description::describe_server;
+use super::card;
 use super::pen::Pen;
-use super::{CORNER_RADIUS, card, styled};
+use super::shape::CardShape;
 use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
-use crate::stage::layout::CardShape;
+use crate::stage::frame::with_state;
 use crate::stage::options::StageOptions;
+use crate::stage::servers::contents::Contents;
+use crate::stage::servers::description::describe_server;
 use crate::stage::shapes::{group, rect};
 use crate::stage::style::{Class, Styled};
 use crate::stage::view::ClusterView;
 
+const CORNER_RADIUS: f64 = 9.0;
 /// A card doesn't grow beyond this many values.
 const VALUE_LINES_MAX: usize = 3;
 /// The size of a card with a few rows, by which its font is chosen.
@@ -42,7 +44,7 @@ impl ServerCard {
         let mut description = describe_server(&view, server);
 
         let font_size = (room.x / WIDTH_EMS).min(room.y / HEIGHT_EMS).clamp(11.0, 14.0).floor();
-        let mut shape = CardShape::standalone(&view, server, room.x, font_size);
+        let mut shape = CardShape::new(&view, server, room.x, font_size);
         if let Some(values) = contents.values() {
             if shape.value_lines > 0 {
                 let has_one_key = player.recording().only_key().is_some();
@@ -65,8 +67,8 @@ impl ServerCard {
             shape,
         };
         Self {
-            node: styled(element("g").class(Class::Node), &view, server, &contents),
-            contents: card::draw(pen, &contents, false),
+            node: with_state(element("g").class(Class::Node), &view, server),
+            contents: card::draw(pen, &contents),
             size: shape.size(),
             description,
         }

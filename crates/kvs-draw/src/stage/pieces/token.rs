@@ -1,12 +1,13 @@
-//! Tokens: short labels that stand outside of cards, such as the number of an arrow, or a message in a figure.
+//! Tokens: short labels in a figure, such as a message.
 
 use kvs_process::message::Tone;
 
-use super::shapes::{rect, text, text_width};
-use super::style::{Class, Styled};
-use crate::colors::{Hue, MUTED_HUE};
+use super::text::{text, text_width};
+use crate::colors::Hue;
 use crate::geometry::{Area, Point};
 use crate::markup::{Element, element};
+use crate::stage::shapes::rect;
+use crate::stage::style::{Class, Styled};
 
 /// The room on each side of the text in a box, in ems.
 const PADDING_EMS: f64 = 0.35;
@@ -15,7 +16,7 @@ const HEIGHT_EMS: f64 = 1.45;
 pub(super) const CELL_RADIUS: f64 = 3.0;
 pub(super) const NOTE_RADIUS: f64 = 5.0;
 
-/// A few words, usually in a rounded box.
+/// A few words in a rounded box.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Token {
     words: String,
@@ -65,27 +66,9 @@ impl Token {
         }
     }
 
-    /// Creates a token without a box.
-    pub(crate) fn plain(words: String, hue: Hue) -> Self {
-        Self {
-            fill: Class::Plain,
-            ..Self::solid(words, hue)
-        }
-    }
-
-    /// Creates a gray token without a box.
-    pub(crate) fn muted(words: String) -> Self {
-        Self::plain(words, MUTED_HUE)
-    }
-
     /// Returns the width as a multiple of the font size.
     fn ems(&self) -> f64 {
-        let text = text_width(&self.words, 1.0);
-        if self.fill == Class::Plain {
-            text
-        } else {
-            (text + 2.0 * PADDING_EMS).max(HEIGHT_EMS)
-        }
+        (text_width(&self.words, 1.0) + 2.0 * PADDING_EMS).max(HEIGHT_EMS)
     }
 
     pub(crate) fn area(&self, middle: Point, font_size: f64) -> Area {
@@ -94,9 +77,6 @@ impl Token {
 
     pub(crate) fn draw(&self, middle: Point, font_size: f64) -> Element {
         let words = text(middle, font_size, &self.words);
-        if self.fill == Class::Plain {
-            return words.class(Class::Plain).hue(self.hue);
-        }
         let area = self.area(middle, font_size);
         let token = element("g").class(Class::Token).hue(self.hue);
         if matches!(self.fill, Class::Cell | Class::Final) {

@@ -4,10 +4,12 @@ use kvs_explain::rounds::Tally;
 use kvs_process::process::NodeId;
 
 use super::pen::Pen;
+use super::text::{Anchor, FONT_SIZE_MIN, Phrase, text};
 use crate::colors::{BAD_HUE, GOOD_HUE, Hue, MUTED_HUE};
 use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
-use crate::stage::shapes::{Anchor, CROSS_PATH, FONT_SIZE_MIN, Phrase, circle, group, path, text};
+use crate::stage::servers::status::reachable_count;
+use crate::stage::shapes::{CROSS_PATH, circle, group, path};
 use crate::stage::style::{Class, Styled};
 
 /// The diameter of a seat, if its tally has a line to itself.
@@ -58,7 +60,7 @@ impl TallyDrawing<'_> {
         let pitch_max = SEATS_SHARE_MAX * line.width() / tally.needed.max(1) as f64;
         let pitch = pitch_max.min(seat_ems * pen.shape.font_size + GAP);
         let radius = (pitch - GAP) / 2.0;
-        let reachable = reachable_count(pen, tally);
+        let reachable = reachable_count(pen.view, pen.server, tally);
 
         let mut seats = element("g");
         for seat in 0..tally.needed {
@@ -76,7 +78,7 @@ impl TallyDrawing<'_> {
         if self.tally.is_full() {
             Some(GOOD_HUE)
         } else {
-            (reachable_count(self.pen, self.tally) < self.tally.needed).then_some(BAD_HUE)
+            (reachable_count(self.pen.view, self.pen.server, self.tally) < self.tally.needed).then_some(BAD_HUE)
         }
     }
 
@@ -119,18 +121,6 @@ impl TallyDrawing<'_> {
             .find(|phrase| phrase.width(FONT_SIZE_MIN) <= room.width())?;
         Some(phrase.draw_within(room, self.pen.shape.small_font_size(), Anchor::Start))
     }
-}
-
-/// Returns how many servers have answered, or still can.
-fn reachable_count(pen: &Pen<'_>, tally: &Tally) -> usize {
-    let world = pen.view.world;
-    let can_answer = |other: NodeId| {
-        // A user's store may name any ID in a wait.
-        let exists = other.index() < world.node_ids().len();
-        exists && world.is_up(other) && !world.is_cut(other, pen.server) && !world.is_cut(pen.server, other)
-    };
-    let is_counted = |other: &&NodeId| tally.answered.contains(other) || can_answer(**other);
-    tally.among.iter().filter(is_counted).count()
 }
 
 fn draw_vote(pen: &Pen<'_>, voter: NodeId, at: Point, radius: f64) -> Element {

@@ -7,6 +7,8 @@ use kvs_player::Player;
 use kvs_process::process::NodeId;
 use kvs_sim::{Input, Links};
 
+use super::view::ClusterView;
+
 /// The past [`Input::Cut`]s whose links are all still cut, oldest first.
 pub struct Cuts<'a> {
     player: &'a Player,
@@ -38,6 +40,11 @@ impl<'a> Cuts<'a> {
     /// Iterates over the links of each cut.
     pub fn iter(&self) -> impl Iterator<Item = &'a Links> {
         self.standing.iter().copied()
+    }
+
+    /// Whether a cut that is drawn as a wall parts two nodes.
+    pub(super) fn has_wall_between(&self, view: &ClusterView<'_>, one: NodeId, other: NodeId) -> bool {
+        self.iter().any(|cut| separates(cut, one, other) && is_wall(view, cut))
     }
 
     /// Returns the inputs that take back the cut with this index, and leave the others in effect.
@@ -121,6 +128,13 @@ pub(super) fn sides_of(cut: &Links) -> &[Vec<NodeId>] {
 /// Whether a cut is about more than a single link.
 pub(super) fn is_partition(cut: &Links) -> bool {
     sides_of(cut).iter().map(Vec::len).sum::<usize>() > 2
+}
+
+/// Whether a cut is drawn as a wall. If a server is on neither side, messages can go around, so a wall would promise
+/// too much.
+pub(super) fn is_wall(view: &ClusterView<'_>, cut: &Links) -> bool {
+    let has_side = |server: &NodeId| sides_of(cut).iter().any(|side| side.contains(server));
+    view.servers.iter().all(has_side) && (is_partition(cut) || view.servers.len() == 2)
 }
 
 /// Whether a cut stops the messages from one node to another.

@@ -3,11 +3,12 @@
 use kvs_explain::rounds::Cell;
 use kvs_process::process::NodeId;
 
+use super::shape::CardShape;
+use super::text::{Anchor, Phrase};
 use crate::colors::Hue;
 use crate::geometry::{Area, Point, point};
 use crate::markup::Element;
-use crate::stage::layout::CardShape;
-use crate::stage::shapes::{Anchor, Phrase, rect};
+use crate::stage::shapes::rect;
 use crate::stage::style::{Class, Styled};
 use crate::stage::view::ClusterView;
 
@@ -30,10 +31,7 @@ impl Pen<'_> {
 
     /// Highlights an area if the part of the server that it shows has just changed.
     pub(super) fn glow(&self, cell: &Cell, area: Area, hue: Hue) -> Option<Element> {
-        let has_changed = self
-            .view
-            .updates_of(self.server, cell)
-            .any(|update| self.view.is_recent(update));
+        let has_changed = self.view.has_changed(self.server, cell);
         has_changed.then(|| rect(Class::Glow, area, 5.0).hue(hue).key("glow"))
     }
 }
