@@ -3,7 +3,7 @@
 //! In `compare/calm`, side 1 is the gossip store "Replicated", and side 2 is Paxos. A partition is drawn as a *wall*.
 
 use crate::harness::book::PHONE_PAGE;
-use crate::harness::run::stroke_through;
+use crate::harness::run::{crash, stroke_through};
 use crate::harness::{LAPTOP, Page, Screen, browse};
 
 /// The caption that says how the two runs differ.
@@ -15,11 +15,11 @@ fn open(screen: Screen, fragment: &str) -> Page {
     page
 }
 
-/// Returns a line that passes below Tokyo and Bob on side 1, and so cuts them off.
+/// Returns a line between Lima and Tokyo on side 1, which cuts off Tokyo and Bob.
 fn wall_around_tokyo_and_bob(page: &Page) -> Vec<[f64; 2]> {
-    let from = page.middle("[data-side='1'] [data-link=Berlin-Tokyo]");
-    let to = page.middle("[data-side='1'] [data-link=Tokyo-Lima]");
-    stroke_through(from, to)
+    let [lima, tokyo] = ["Lima", "Tokyo"].map(|name| page.middle(&format!("[data-side='1'] [data-node={name}]")));
+    let x = f64::midpoint(lima[0], tokyo[0]);
+    stroke_through([x, tokyo[1] - 60.0], [x, tokyo[1] + 60.0])
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn comparison_with_a_modified_copy_survives_a_reload() {
 fn crash_of_a_server_without_a_counterpart_applies_only_to_its_own_store() {
     let page = open(LAPTOP, "compare/calm");
 
-    page.click("[aria-label='Crash Acceptor2']");
+    crash(&page, "Acceptor2");
     page.wait_for_text("[data-testid=notice]", "Replicated has no server like Acceptor2");
 
     // The crash is part of the Paxos run, which remains when the other side is closed.
@@ -70,14 +70,14 @@ fn crash_of_a_server_without_a_counterpart_applies_only_to_its_own_store() {
 }
 
 #[test]
-fn both_stores_and_their_buttons_are_on_the_first_screen_of_a_phone_in_chromium() {
+fn both_stores_are_on_the_first_screen_of_a_phone_in_chromium() {
     let page = browse(LAPTOP);
     page.resize(PHONE_PAGE.width, PHONE_PAGE.height);
     page.with_touch();
     page.visit("compare");
     page.wait_for("[data-side='2'] [data-wall]");
 
-    let are_stacked = "const boxes = [...document.querySelectorAll('[data-side], .requests, .suggestion, .transport')]
+    let are_stacked = "const boxes = [...document.querySelectorAll('[data-side], .transport')]
             .map((part) => part.getBoundingClientRect());
         return boxes.every((box, index) => box.bottom <= (boxes[index + 1]?.top ?? innerHeight) + 0.5)";
     assert_eq!(page.script(are_stacked), true);

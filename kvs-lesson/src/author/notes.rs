@@ -26,6 +26,7 @@ impl Review {
             }
         }
         // An alternative ending repeats the lines before it.
+        warnings.sort_by_key(|warning| warning.line);
         warnings.dedup();
         warnings
     }

@@ -22,6 +22,8 @@ use crate::workbench::{TaskReply, Workbench};
 
 /// The height of the picture in pixels. The style sheet scales it to the room that is left.
 const HEIGHT: u32 = 390;
+/// With a higher stage than this, in pixels, a frame may be higher than the window.
+const HIGH_STAGE_MIN: f64 = 360.0;
 
 pub(super) fn render(scene: &Rc<Scene>) -> String {
     let all = SceneWords::all_of(scene);
@@ -36,26 +38,33 @@ pub(super) fn render(scene: &Rc<Scene>) -> String {
         escape(&longest(&all)),
         div("kvs-prompt", &words.concat())
     );
-    let parts = parts(scene).join(" ");
     // A scene that can't begin has no picture. The author's checks report why.
     let reader = SimulatedReader::new(scene.clone()).ok();
     let places = Places::default();
-    let picture = div("kvs-picture", &first_picture(scene, reader.as_ref(), &places));
-    let heights = reader
-        .map(|reader| stage_heights(scene, &reader, &places))
-        .unwrap_or_default();
-    format!(r#"<div class="kvs-cover" data-parts="{parts}" style="{heights}">{head}{picture}</div>"#)
+    let mut picture = first_picture(scene, reader.as_ref(), &places);
+    let mut parts = parts(scene);
+    for (class, width) in [("kvs-narrow", NARROW), ("kvs-wide", WIDE)] {
+        let Some(height) = reader.as_ref().and_then(|reader| stage_height(reader, &places, width)) else {
+            continue;
+        };
+        // An empty picture keeps the room, because a page's content security policy may forbid the attribute `style`.
+        picture += &format!(r#"<svg class="kvs-room {class}" width="0" height="{height}" aria-hidden="true"></svg>"#);
+        parts.extend((height > HIGH_STAGE_MIN && !parts.contains(&"high")).then_some("high"));
+    }
+    let parts = parts.join(" ");
+    let picture = div("kvs-picture", &picture);
+    format!(r#"<div class="kvs-cover" data-parts="{parts}">{head}{picture}</div>"#)
 }
 
-/// Tells the style sheet how much height the stage needs on a phone, and in a column of text.
-fn stage_heights(scene: &Scene, reader: &SimulatedReader, places: &Places) -> String {
+/// Returns the height that the live stage needs at a width, if the scene's frame has one.
+fn stage_height(reader: &SimulatedReader, places: &Places, width: u32) -> Option<f64> {
+    let scene = reader.scene();
     let header = &scene.header;
     if scene.puzzle.is_some() || header.lattice.is_some() || header.has_workbench() || header.hides_stage() {
-        return String::new();
+        return None;
     }
     let options = reader.playthrough().stage_options(&reader.player);
-    let height = |width: u32| Stage::within(places, &reader.player, &options, width.into(), 0.0).least_height();
-    format!("--narrow:{}px;--wide:{}px", height(NARROW), height(WIDE))
+    Some(Stage::within(places, &reader.player, &options, width.into(), 0.0).least_height())
 }
 
 /// Returns the longest of a scene's words, with a line for each paragraph. The cover leaves room for them.

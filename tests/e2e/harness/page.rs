@@ -265,10 +265,13 @@ impl Page {
         self.click(".popover .actions button");
     }
 
-    /// Returns the middle of an element in the window.
+    /// Returns the middle of an element in the window. That of a link is on its wire, which may go around corners.
     pub(crate) fn middle(&self, selector: &str) -> [f64; 2] {
         self.wait_for(selector);
-        let middle = "const { x, y, width, height } = element.getBoundingClientRect();
+        let middle = "const wire = element.querySelector(':scope > .wire');
+            const onWire = wire?.getPointAtLength(wire.getTotalLength() / 2).matrixTransform(wire.getScreenCTM());
+            if (onWire) return [onWire.x, onWire.y];
+            const { x, y, width, height } = element.getBoundingClientRect();
             return [x + width / 2, y + height / 2]";
         let script = format!("const element = document.querySelector({}); {middle}", json!(selector));
         serde_json::from_value(self.script(&script)).expect("two numbers")

@@ -73,7 +73,7 @@ fn reduced_motion_also_applies_to_the_scripted_run_that_opens_a_store() {
     page.visit("raft");
     page.wait_for(".node.leads[aria-label*='cart = eggs']");
     page.click(ALICE_PUTS);
-    page.wait_for_text("[data-node=Alice]", "cart=tea confirmed");
+    page.wait_for_text("[data-node=Alice]", "put tea confirmed");
     assert!(!is_animated(&page));
 }
 

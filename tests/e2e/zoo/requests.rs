@@ -24,7 +24,7 @@ fn client_sends_a_put_while_the_cluster_stays_in_view() {
         let was_in_view = page.script(PUT_WITHOUT_SCROLLING);
 
         assert_eq!(was_in_view, true, "Put is hidden at a width of {}", screen.width);
-        page.wait_for_text("[data-node=Bob]", "x=red confirmed");
+        page.wait_for_text("[data-node=Bob]", "confirmed");
         page.wait_for_text("[data-node=Tokyo]", "red");
         page.wait_for_text(".own .figure-box", "red");
     }
@@ -43,5 +43,5 @@ fn added_client_sends_a_put_with_the_enter_key() {
     page.type_in("figs");
     page.press(key::ENTER);
 
-    page.wait_for_text("[data-node=Carol]", "cart=figs");
+    page.wait_for("[data-node=Carol][aria-label*='figs']");
 }

@@ -79,8 +79,8 @@ pub fn to_bare_svg(player: &Player, options: &StageOptions, width: f64, height: 
     text
 }
 
-/// Returns the stage as an SVG file with its styles.
+/// Returns the stage as an SVG file with its styles. Its cards are where a live stage would put them.
 pub fn to_svg(player: &Player, options: &StageOptions, width: f64, height: f64) -> String {
-    let stage = Stage::new(player, options, width, height).draw(&Interaction::default());
-    stage.into_svg_file(crate::STYLES)
+    let stage = Stage::within(&Places::default(), player, options, width, height);
+    stage.draw(&Interaction::default()).into_svg_file(crate::STYLES)
 }

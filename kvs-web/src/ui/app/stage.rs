@@ -10,8 +10,8 @@ use kvs_player::Player;
 use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
 use kvs_sim::Input;
-use wasm_bindgen::JsValue;
-use web_sys::Element;
+use wasm_bindgen::{JsCast, JsValue};
+use web_sys::{Element, HtmlElement};
 use yew::html::Scope;
 use yew::prelude::*;
 
@@ -298,12 +298,10 @@ impl StageCanvas {
             return Ok(());
         };
         canvas.toggle_attribute_with_force("data-tall", needs >= has)?;
+        // A page's content security policy may forbid the attribute `style`, but not this way to set it.
         let frame = canvas.closest(".scene")?.unwrap_or(canvas);
-        let style = format!("--stage:{needs}px");
-        if frame.get_attribute("style").as_ref() != Some(&style) {
-            frame.set_attribute("style", &style)?;
-        }
-        Ok(())
+        let style = frame.unchecked_ref::<HtmlElement>().style();
+        style.set_property("--stage", &format!("{needs}px"))
     }
 
     /// Like [`paint`](Self::paint), but keeps the cards if only messages have moved, which is several times faster.

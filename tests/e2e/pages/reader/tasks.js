@@ -56,6 +56,12 @@ export class TaskSolver {
     if (+slider.value !== position) throw new Error(`the slider is at ${slider.value}, not at ${position}`);
   }
 
+  /** Whether a drag from a point draws a wall. One from a card may mean a link. */
+  isGround(point) {
+    const element = this.scene.element.shadowRoot.elementFromPoint(...point);
+    return Boolean(element?.closest(".cluster")) && !element.closest("[role=button]:not(.link)");
+  }
+
   /** Returns a stroke between two groups of nodes, if a straight line divides them. */
   strokeBetween(groups) {
     const middle = (name) => {
@@ -70,7 +76,10 @@ export class TaskSolver {
       const sorted = (points) => points.toSorted((a, b) => height(a) - height(b));
       const [below, above] = [sorted(one).at(-1), sorted(other)[0]];
       const [gap, x, y] = [height(above) - height(below), (below[0] + above[0]) / 2, (below[1] + above[1]) / 2];
-      if (gap > best.gap) best = { gap, stroke: [-50, 0, 50].map((way) => [x - way * sin, y + way * cos]) };
+      if (gap <= best.gap) continue;
+      const at = (way) => [x - way * sin, y + way * cos];
+      const start = [-50, -70, -90, -120, -150].find((way) => this.isGround(at(way)));
+      if (start) best = { gap, stroke: [start, 0, 50].map(at) };
     }
     return best.stroke;
   }
