@@ -54,6 +54,7 @@ fn paint_sign(sign: &Sign) -> Element {
             "M3.5 1.9a2.1 2.1 0 1 0 .01 0zM3.5 9.9a2.1 2.1 0 1 0 .01 0zM5.3 5.2l9.2 7M5.3 10.8l9.2-7",
         ),
         Icon::Power => ("sign", "M8 1.8v6M4.6 4.1a5.5 5.5 0 1 0 6.8 0"),
+        Icon::Stopwatch => ("sign", "M8 3.5a5.5 5.5 0 1 0 .01 0zM8 9V6M6.3 1.2h3.4"),
         Icon::Check => ("check", "M2.8 8.6l3.5 3.5 6.9-8"),
         Icon::Ring => ("sign", "M8 4a4 4 0 1 0 .01 0z"),
         Icon::Disc => ("shape", "M8 3.5a4.5 4.5 0 1 0 .01 0z"),

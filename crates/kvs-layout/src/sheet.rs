@@ -66,6 +66,7 @@ pub enum Icon {
     Crown,
     Scissors,
     Power,
+    Stopwatch,
     Check,
     Ring,
     Disc,

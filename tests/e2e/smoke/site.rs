@@ -20,7 +20,7 @@ fn solving_the_front_page_puzzle_leads_to_the_first_chapter() {
         page.click("[data-button='0']");
         page.wait_for_text("[data-testid=scene-done]", "You did it.");
         page.wait_for_text("[data-testid=scene-reply][aria-live]", "no value");
-        page.wait_for("[data-node=Bob][aria-label*='meet has no value']");
+        page.wait_for("[data-node=Bob][aria-label*='gets nothing']");
 
         page.click("[data-testid=first-chapter]");
         page.wait_for_text("main h1", "Five stores");

@@ -62,7 +62,7 @@ fn vertical_swipe_draws_a_wall_if_the_task_needs_a_partition() {
     page.wait_for("[data-stroke] [data-link=Berlin-Tokyo]");
 
     let [x, y] = page.middle("[data-link=Berlin-Tokyo]");
-    page.swipe(&[[x, y + 45.0], [x, y + 15.0], [x, y - 15.0], [x, y - 45.0]]);
+    page.swipe(&[[x, y + 10.0], [x, y - 20.0], [x, y - 50.0], [x, y - 80.0]]);
 
     page.wait_for(".scene:not([data-stroke]) [data-wall]");
 }

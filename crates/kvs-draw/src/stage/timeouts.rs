@@ -1,14 +1,17 @@
 //! Draws the buttons with which a reader who is the network makes a timer expire.
 
+use kvs_layout::cluster::Button;
+use kvs_layout::{Block, Icon};
 use kvs_process::message::Label;
 use kvs_sim::Timeout;
 
 use super::frame::Frame;
 use super::labels::{Labels, Reach, area_of, fill_with_handle};
+use super::layout::Layout;
 use super::shapes::{TabStop, button};
 use super::style::{Class, Styled};
 use crate::colors::Hue;
-use crate::geometry::point;
+use crate::geometry::{Area, Point, point};
 use crate::markup::{Element, element};
 
 /// The distance between a button and its card.
@@ -25,13 +28,7 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels<'_>) -> Vec<Element> {
             continue;
         };
         let label = label(timeout);
-        let handle = labels.handle(&label, Hue::None);
-        let size = point(handle.size.width, handle.size.height);
-        let wanted = point(card.right - size.x / 2.0, card.bottom + size.y / 2.0 + GAP);
-        // Without room beside its card, a button covers a corner of it, or it might seem to belong to another.
-        let on_card = point(card.right, card.bottom) - size * 0.5;
-        let middle = labels.place(area_of(&handle, wanted), Reach::Near).unwrap_or(on_card);
-
+        let (handle, middle) = place(&label, card, layout, labels);
         let name = view.name(timeout.node);
         let group = element("g")
             .key(format!("timeout {name}"))
@@ -44,6 +41,29 @@ pub(super) fn draw(frame: &Frame<'_>, labels: &mut Labels<'_>) -> Vec<Element> {
         ));
     }
     buttons
+}
+
+/// Puts a button below a card. Without room for its label, it is only a stopwatch, which may stand on the card's corner.
+fn place(label: &str, card: Area, layout: &Layout, labels: &mut Labels<'_>) -> (Block, Point) {
+    let corner = point(card.right, card.bottom);
+    let labeled = labels.handle(label, Hue::None);
+    let below = corner + point(-labeled.size.width / 2.0, labeled.size.height / 2.0 + GAP);
+    if let Some(middle) = labels.place(area_of(&labeled, below), Reach::Near) {
+        return (labeled, middle);
+    }
+
+    let stopwatch = layout.places.handle(&Button {
+        icon: Some(Icon::Stopwatch),
+        ..Button::default()
+    });
+    let size = stopwatch.size;
+    let middle = layout.whole().keep_inside(
+        corner + point(-size.width / 4.0, size.height / 4.0),
+        size.width,
+        size.height,
+    );
+    labels.reserve(area_of(&stopwatch, middle));
+    (stopwatch, middle)
 }
 
 /// Returns `Time out`, or else the name of the timer as words, such as `Anti entropy`.

@@ -294,7 +294,11 @@ impl Builder<'_> {
                 CARD_WIDTH_MIN
             }
             .max(least);
-            let roomy = if shape.is_bare { least } else { 1.6 * CARD_WIDTH_MIN };
+            let roomy = if shape.is_bare || self.cluster.is_person(node) {
+                least
+            } else {
+                1.6 * CARD_WIDTH_MIN
+            };
             wish.least = wish.least.max(least.ceil());
             wish.most = wish
                 .most

@@ -136,7 +136,7 @@ pub enum MessageState {
     Flying,
     /// It has arrived.
     Arrived,
-    /// It has arrived, and a card that it concerns has changed since.
+    /// It has arrived, and a card or a link that it concerns has changed since.
     Outdated,
     /// It will never arrive.
     Lost,

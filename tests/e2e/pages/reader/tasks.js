@@ -79,7 +79,7 @@ export class TaskSolver {
       if (gap <= best.gap) continue;
       const at = (way) => [x - way * sin, y + way * cos];
       const start = [-50, -70, -90, -120, -150].find((way) => this.isGround(at(way)));
-      if (start) best = { gap, stroke: [start, 0, 50].map(at) };
+      if (start) best = { gap, stroke: [start, 0, 80].map(at) };
     }
     return best.stroke;
   }
@@ -233,6 +233,7 @@ export class TaskSolver {
     if (await watch(PATIENCE_MS, this.scene.hasWon)) return;
     const last = this.scene.element.run.history().slice(-3);
     const outcomes = last.map(({ client, operation, outcome }) => `${client}: ${operation} → ${outcome}`);
-    throw new Error(`the clicks don't win: ${outcomes.join("; ")}`);
+    const cuts = this.scene.all(".link.cut").map(({ dataset }) => dataset.link);
+    throw new Error(`the clicks don't win: ${outcomes.join("; ")}; cut are: ${cuts.join(", ")}`);
   }
 }

@@ -35,7 +35,8 @@ impl Sprite<'_> {
         matches!(self.state, State::Lost(_)) && frame.moment.messages.iter().any(is_own)
     }
 
-    /// Gives a pill its full size, and moves it to the nearest place on its route where it covers nothing.
+    /// Gives a pill its full size, and moves it to the nearest place on its route where it covers nothing. If
+    /// there is none, a message that may stay for long becomes a dot.
     pub(super) fn come_to_rest(&mut self, obstacles: &Labels<'_>) {
         let Look::Pill(pill, size) = &mut self.look else { return };
         if *size < SIZE_MIN {
@@ -53,7 +54,11 @@ impl Sprite<'_> {
         let places = offsets.flat_map(|offset| [self.distance - offset, self.distance + offset]);
         let is_free = |place: &f64| obstacles.is_free(pill.area_on(&self.route, *place).shrunk(1.0));
         let free = places.filter(|place| (0.0..end).contains(place)).find(is_free);
-        self.distance = free.unwrap_or(self.distance);
+        match free {
+            Some(place) => self.distance = place,
+            None if matches!(self.state, State::InTransit(_)) => self.look = Look::Dot,
+            None => {}
+        }
     }
 
     /// Shrinks a pill until it is clear of a `later` one. So the copies of a broadcast grow out of each other where

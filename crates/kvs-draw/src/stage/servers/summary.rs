@@ -65,7 +65,10 @@ pub(in crate::stage) fn summarize(view: &ClusterView<'_>, id: NodeId, detail: De
 fn handle(view: &ClusterView<'_>, id: NodeId, detail: Detail) -> Option<Button> {
     let is_offered = view.offers_crashes();
     let verb = if view.world.is_up(id) { "Crash" } else { "Restart" };
-    let has_room = detail >= Detail::Brief || (detail == Detail::Essential && view.servers.len() <= FEW_SERVERS);
+    // Only a stage that shares its room with another leaves out the buttons of its people.
+    let is_compared = !view.options.unseen_buttons.is_empty();
+    let has_room =
+        detail >= Detail::Brief || (detail == Detail::Essential && view.servers.len() <= FEW_SERVERS && !is_compared);
     (!view.options.is_locked && (is_offered || has_room)).then(|| Button {
         icon: Some(Icon::Power),
         label: if is_offered { verb.into() } else { String::new() },

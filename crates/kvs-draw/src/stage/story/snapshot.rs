@@ -6,7 +6,7 @@ use kvs_process::process::NodeId;
 
 use super::roster::Roster;
 use super::{legend, person, quorums, traces};
-use crate::stage::cuts::Cuts;
+use crate::stage::cuts::{Cuts, separates};
 use crate::stage::detail::Detail;
 use crate::stage::servers::{self, StoredKeys};
 use crate::stage::topology;
@@ -108,11 +108,13 @@ impl Snapshot {
             self.moment.link_buttons = buttons.filter_map(|link| link_button(view, roster, link)).collect();
         }
 
-        // Every cut has to be visible, unless it is between two clients, who never talk to each other.
+        // Every cut between servers has to be visible. What is left of a wall between a client and a server that she
+        // doesn't use appears when she turns to it.
         if detail > Detail::Dots {
             for (from, to) in view.world.cuts() {
                 let link = (from.min(to), from.max(to));
-                if view.config.is_server(link.0) && !links.contains(&link) && !is_walled(link) {
+                let matters = view.config.is_server(link.1) || cuts.iter().any(|cut| separates(cut, from, to));
+                if matters && view.config.is_server(link.0) && !links.contains(&link) && !is_walled(link) {
                     links.push(link);
                 }
             }

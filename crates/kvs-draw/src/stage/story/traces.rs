@@ -75,6 +75,8 @@ pub(super) fn select(view: &ClusterView<'_>) -> Vec<Trace> {
     }
     if !view.options.is_still {
         let busy = busy_links(view, &chosen);
+        // Free play has no story that such a trace would explain.
+        chosen.retain(|trip| view.options.is_scene || !selector.precedes_fault(trip));
         chosen.retain(|trip| !busy.iter().any(|[one, other]| trip.joins(*one) && trip.joins(*other)));
     }
     chosen
@@ -247,7 +249,9 @@ impl<'a> Selector<'a> {
         let state = match trip.end {
             TripEnd::Open => MessageState::Flying,
             TripEnd::Lost(_) => MessageState::Lost,
-            TripEnd::Arrived(_) if self.precedes_change(trip, changes) => MessageState::Outdated,
+            TripEnd::Arrived(_) if self.precedes_fault(trip) || self.precedes_change(trip, changes) => {
+                MessageState::Outdated
+            }
             TripEnd::Arrived(_) => MessageState::Arrived,
         };
         Trace {
@@ -257,6 +261,12 @@ impl<'a> Selector<'a> {
             hue: self.hue_of(trip),
             state,
         }
+    }
+
+    /// Whether a trip that has arrived couldn't be made now.
+    fn precedes_fault(&self, trip: &Trip<'_>) -> bool {
+        let world = self.view.world;
+        trip.has_arrived() && (world.is_cut(trip.from, trip.to) || !world.is_up(trip.from) || !world.is_up(trip.to))
     }
 
     /// Whether a trip's request had ended before another write changed one of the cards that the trip joins.
