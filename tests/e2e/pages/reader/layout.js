@@ -5,9 +5,10 @@ import { barHeight, isShown } from "./scene.js";
 const PICTURE_MIN = 200;
 /** The same for a stage that is as high as its content, such as a client beside its server. */
 const ROW_MIN = 110;
-/** The most height of a stage, and of the rest of its frame. */
+/** The least and the most height of a stage that may outgrow the window, and the most of the rest of its frame. */
+const HIGH_STAGE_MIN = 360;
 const STAGE_MAX = 700;
-const AROUND_STAGE = 290;
+const AROUND_STAGE = 400;
 /** No type on a stage is smaller, in pixels. */
 const FONT_SIZE_MIN = 13;
 /** The outer box of a scene. */
@@ -41,7 +42,8 @@ export function flawsOf(scene) {
   const excess = scene.find(FRAME).getBoundingClientRect().bottom - frame.top + barHeight() - innerHeight;
   // A stage doesn't shrink. If it needs more than the window, its frame may add only its words and controls.
   const stage = parseFloat(getComputedStyle(scene.find(".scene")).getPropertyValue("--stage"));
-  const isDueToStage = stage <= STAGE_MAX && scene.find(FRAME).offsetHeight <= stage + AROUND_STAGE;
+  const isDueToStage =
+    stage > HIGH_STAGE_MIN && stage <= STAGE_MAX && scene.find(FRAME).offsetHeight <= stage + AROUND_STAGE;
   if (excess > 0 && !isDueToStage) flaws.push(`it is ${Math.ceil(excess)} px too high`);
   if (frame.left < 0 || frame.right > innerWidth) flaws.push("it is too wide");
   const panes = scene.all(".canvas, .bench-picture, kvs-editor").filter(isShown);

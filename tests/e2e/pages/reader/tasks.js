@@ -1,4 +1,5 @@
 // Solves the task of a scene with the mouse.
+import { barHeight } from "./scene.js";
 import { isRequest } from "./schedule.js";
 
 const { PATIENCE_MS, FRAME_MS, rendered, watch } = window.clock;
@@ -7,6 +8,12 @@ const { PATIENCE_MS, FRAME_MS, rendered, watch } = window.clock;
 const PAUSE_MS = 2_000;
 /** Where a reader would try to click, as shares of a length, from the middle outward. */
 const AIMS = [0.5, 0.35, 0.65, 0.2, 0.8];
+
+/** Scrolls to a part of a scene that is higher than the window. */
+function bringIntoView(element) {
+  const { top, bottom } = element.getBoundingClientRect();
+  if (top < barHeight() || bottom > innerHeight) element.scrollIntoView({ behavior: "instant", block: "center" });
+}
 
 function pointsWithin(element) {
   const { x, y, width, height } = element.getBoundingClientRect();
@@ -28,6 +35,7 @@ export class TaskSolver {
   pointOn(selector) {
     const target = typeof selector === "string" ? this.scene.find(selector) : selector;
     if (!target) throw new Error(`there is no ${selector} to click`);
+    bringIntoView(target);
     const wire = target.querySelector(":scope > .wire");
     const points = wire ? pointsAlong(wire) : pointsWithin(target.querySelector(":scope > .body") ?? target);
     for (const point of points.map((point) => point.map(Math.round)))
@@ -49,6 +57,7 @@ export class TaskSolver {
 
   async *slide(slider, position) {
     await watch(PAUSE_MS);
+    bringIntoView(slider);
     const { x, y, width, height } = slider.getBoundingClientRect();
     // The thumb is 16 pixels wide.
     yield [[x + 8 + ((width - 16) * position) / slider.max, y + height / 2]];
@@ -64,6 +73,7 @@ export class TaskSolver {
 
   /** Returns a stroke between two groups of nodes, if a straight line divides them. */
   strokeBetween(groups) {
+    bringIntoView(this.scene.find(".canvas"));
     const middle = (name) => {
       const { x, y, width, height } = this.scene.find(`[data-node=${name}] .body`).getBoundingClientRect();
       return [x + width / 2, y + height / 2];
