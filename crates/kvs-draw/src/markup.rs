@@ -6,6 +6,7 @@
 use std::borrow::Cow;
 use std::fmt::Write;
 
+use kvs_layout::printable;
 use serde::{Deserialize, Serialize};
 
 /// The name of a tag or an attribute. It is a static string, unless the picture was deserialized from a web worker.
@@ -154,28 +155,6 @@ pub fn escape(text: &str) -> String {
             .replace('\r', "&#13;")
             .replace("]]>", "]]&gt;"),
     )
-}
-
-/// Replaces the characters that XML forbids (XML 1.0, section 2.2) and the other control characters by escapes.
-fn printable(text: String) -> String {
-    let needs_escape = |character: char| match character {
-        '\t' | '\n' | '\r' => false,
-        '\u{fffe}' | '\u{ffff}' => true,
-        _ => character.is_control(),
-    };
-    if !text.contains(needs_escape) {
-        return text;
-    }
-
-    let mut escaped = String::new();
-    for character in text.chars() {
-        if needs_escape(character) {
-            escaped.extend(character.escape_unicode());
-        } else {
-            escaped.push(character);
-        }
-    }
-    escaped
 }
 
 #[cfg(test)]

@@ -3,7 +3,7 @@
 use kurbo::Rect;
 
 use crate::geometry::{crossings, touches};
-use crate::paragraph::printable;
+use crate::paragraph::normalized;
 use crate::{Icon, Item, Line, LineKind, Panel, PanelKind, Sheet, TypeScale};
 
 /// Two things may touch by this much, since their edges are rounded.
@@ -40,7 +40,7 @@ impl Sheet {
         }
 
         let shown = without_spaces(&self.items.iter().map(words_of).collect::<String>());
-        let is_missing = |text: &&String| !shown.contains(&without_spaces(&printable(text)));
+        let is_missing = |text: &&String| !shown.contains(&without_spaces(&normalized(text)));
         flaws.extend(self.required.iter().filter(is_missing).cloned().map(Flaw::Missing));
         flaws
     }

@@ -24,6 +24,7 @@ mod font;
 mod geometry;
 mod hue;
 mod paragraph;
+mod printable;
 mod sheet;
 mod style;
 
@@ -33,6 +34,7 @@ pub use self::block::Block;
 pub use self::flaws::Flaw;
 pub use self::hue::Hue;
 pub use self::paragraph::{Align, Paragraph};
+pub use self::printable::printable;
 pub use self::sheet::{Icon, Item, Line, LineKind, Panel, PanelKind, Sheet, Sign, Text};
 pub use self::style::{Emphasis, Style, TypeScale};
 

@@ -6,7 +6,7 @@
 use kurbo::{Point, Rect, Size};
 use unicode_linebreak::{BreakOpportunity, linebreaks};
 
-use crate::{Block, Item, Style, Text, TypeScale, font, longest};
+use crate::{Block, Item, Style, Text, TypeScale, font, longest, printable};
 
 /// The height of a line above and below its baseline, in ems.
 const ASCENT_EMS: f64 = 0.98;
@@ -76,7 +76,7 @@ impl Paragraph {
     /// Appends a text. Its control characters are shown as escapes, apart from tabs and line breaks.
     #[must_use]
     pub fn words(mut self, text: &str, style: Style) -> Self {
-        let text = printable(text);
+        let text = normalized(text);
         let space = self.word(" ", style).width;
         let mut start = 0;
         for (end, opportunity) in linebreaks(&text) {
@@ -290,17 +290,7 @@ fn is_stub(rest: &str) -> bool {
     rest.len() <= 4 && rest.chars().filter(|character| character.is_alphabetic()).count() <= 1
 }
 
-/// Replaces what XML forbids or a font lacks by escapes, so that those are measured.
-pub(crate) fn printable(text: &str) -> String {
-    let mut printable = String::new();
-    for character in text.trim().chars() {
-        match character {
-            '\t' => printable.push(' '),
-            '\n' | '\r' => printable.push(character),
-            '\u{fffe}' | '\u{ffff}' => printable.extend(character.escape_unicode()),
-            _ if character.is_control() => printable.extend(character.escape_unicode()),
-            _ => printable.push(character),
-        }
-    }
-    printable
+/// Returns a text as it is measured and shown: without space at its ends, without tabs, and [`printable`].
+pub(crate) fn normalized(text: &str) -> String {
+    printable(text.trim().replace('\t', " "))
 }

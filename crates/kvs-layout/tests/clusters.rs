@@ -1,7 +1,7 @@
 //! Generated clusters have no flaw, and nothing in them moves.
 
 use kvs_layout::cluster::{Arrangement, Cluster, ClusterLayout, Moment, NodeKind, Room};
-use kvs_layout::{Icon, Item, Line, LineKind, PanelKind, Point, Rect, Sheet};
+use kvs_layout::{Icon, Item, Line, LineKind, Panel, PanelKind, Point, Rect, Sheet};
 
 use crate::samples::Sampler;
 
@@ -111,11 +111,16 @@ fn is_marked([from, to]: [usize; 2], sheet: &Sheet) -> bool {
             .map(|ends| Rect::from_points(ends[0], ends[1]))
             .collect()
     };
+    let is_heal = |button: &Panel| {
+        let says_heal = |item: &Item| matches!(item, Item::Text(text) if text.words == "Heal");
+        let is_own = button.nodes.contains(&from) && button.nodes.contains(&to);
+        button.kind == PanelKind::Handle && is_own && button.children.iter().any(says_heal)
+    };
     let mut marks: Vec<Rect> = Vec::new();
     for item in &sheet.items {
         match item {
             Item::Line(line) if line.kind == LineKind::Wall => marks.extend(parts_of(line)),
-            Item::Panel(heal) if heal.kind == PanelKind::Handle => marks.push(heal.area),
+            Item::Panel(button) if is_heal(button) => marks.push(button.area),
             Item::Sign(sign) if sign.icon == Icon::Cross => marks.push(sign.area),
             Item::Line(line) if line.kind == LineKind::Bar && line.nodes == [from, to] => return true,
             _ => {}

@@ -10,7 +10,7 @@ use crate::task::{Advice, Solution, Unmet, takes_step};
 /// The most work of a run that is played again to get the narrator's words for its result.
 const NARRATION_WORK_MAX: u64 = 50_000;
 
-/// A count of the events in a run that a reader notices. Advice stays valid as long as this doesn't change.
+/// How far a run has come, in the terms that a reader notices. Advice stays valid as long as this doesn't change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct RunPhase {
     inputs: usize,

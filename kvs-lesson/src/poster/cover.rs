@@ -3,6 +3,7 @@
 //! The cover leaves room for each part of the live scene. That only has to be about right, because the live picture
 //! stretches or shrinks by the difference.
 
+use std::cell::LazyCell;
 use std::rc::Rc;
 
 use kvs_draw::figure;
@@ -11,7 +12,7 @@ use kvs_draw::stage::{Interaction, Places, Stage, StageOptions};
 use kvs_player::Player;
 use kvs_process::store::Figure;
 
-use super::html::{NARROW, WIDE, div, image, image_for_taps, responsive, text};
+use super::html::{WIDE, WIDTHS, div, image, image_for_taps, responsive, text};
 use crate::author::SimulatedReader;
 use crate::emphasis::without_markup;
 use crate::playthrough::Pane;
@@ -22,7 +23,7 @@ use crate::workbench::{TaskReply, Workbench};
 
 /// The height of the picture in pixels. The style sheet scales it to the room that is left.
 const HEIGHT: u32 = 390;
-/// With a higher stage than this, in pixels, a frame may be higher than the window.
+/// With a higher stage than this, in pixels, a frame may be higher than the window. So says `scene.css`, too.
 const HIGH_STAGE_MIN: f64 = 360.0;
 
 pub(super) fn render(scene: &Rc<Scene>) -> String {
@@ -38,33 +39,14 @@ pub(super) fn render(scene: &Rc<Scene>) -> String {
         escape(&longest(&all)),
         div("kvs-prompt", &words.concat())
     );
-    // A scene that can't begin has no picture. The author's checks report why.
-    let reader = SimulatedReader::new(scene.clone()).ok();
-    let places = Places::default();
-    let mut picture = first_picture(scene, reader.as_ref(), &places);
+    let picture = first_picture(scene);
     let mut parts = parts(scene);
-    for (class, width) in [("kvs-narrow", NARROW), ("kvs-wide", WIDE)] {
-        let Some(height) = reader.as_ref().and_then(|reader| stage_height(reader, &places, width)) else {
-            continue;
-        };
-        // An empty picture keeps the room, because a page's content security policy may forbid the attribute `style`.
-        picture += &format!(r#"<svg class="kvs-room {class}" width="0" height="{height}" aria-hidden="true"></svg>"#);
-        parts.extend((height > HIGH_STAGE_MIN && !parts.contains(&"high")).then_some("high"));
+    if picture.stage_height > HIGH_STAGE_MIN {
+        parts.push("high");
     }
     let parts = parts.join(" ");
-    let picture = div("kvs-picture", &picture);
+    let picture = div("kvs-picture", &picture.html);
     format!(r#"<div class="kvs-cover" data-parts="{parts}">{head}{picture}</div>"#)
-}
-
-/// Returns the height that the live stage needs at a width, if the scene's frame has one.
-fn stage_height(reader: &SimulatedReader, places: &Places, width: u32) -> Option<f64> {
-    let scene = reader.scene();
-    let header = &scene.header;
-    if scene.puzzle.is_some() || header.lattice.is_some() || header.has_workbench() || header.hides_stage() {
-        return None;
-    }
-    let options = reader.playthrough().stage_options(&reader.player);
-    Some(Stage::within(places, &reader.player, &options, width.into(), 0.0).least_height())
 }
 
 /// Returns the longest of a scene's words, with a line for each paragraph. The cover leaves room for them.
@@ -101,40 +83,77 @@ fn parts(scene: &Scene) -> Vec<&'static str> {
     parts
 }
 
-fn first_picture(scene: &Scene, reader: Option<&SimulatedReader>, places: &Places) -> String {
-    match &scene.header.lattice {
-        Some(lattice) if lattice.opens_on_order => return responsive(&|width| draw_lattice(scene, width)),
-        Some(_) => return lattice_lanes(scene),
-        None => {}
+/// The picture of a cover, in both widths.
+#[derive(Default)]
+struct Picture {
+    html: String,
+    /// The most pixels that the live stage needs, or 0 if its frame doesn't grow with it.
+    stage_height: f64,
+}
+
+fn first_picture(scene: &Rc<Scene>) -> Picture {
+    let mut picture = Picture::default();
+    if let Some(lattice) = &scene.header.lattice {
+        picture.html = if lattice.opens_on_order {
+            responsive(&|width| draw_lattice(scene, width))
+        } else {
+            lattice_lanes(scene)
+        };
+        return picture;
     }
-    let Some(reader) = reader else {
-        return String::new();
+    // A scene that can't begin has no picture. The author's checks report why.
+    let Ok(reader) = SimulatedReader::new(scene.clone()) else {
+        return picture;
     };
 
+    let places = Places::default();
+    let options = reader.playthrough().stage_options(&reader.player);
+    let grows_with_stage = scene.puzzle.is_none() && !scene.header.has_workbench() && !scene.header.hides_stage();
+    let mut rooms = String::new();
+    for (class, width) in WIDTHS {
+        let stage = LazyCell::new(|| Stage::within(&places, &reader.player, &options, width.into(), 0.0));
+        let image = draw_other_pane(&reader, &options, width).unwrap_or_else(|| draw_stage(&stage, &options));
+        picture.html += &div(class, &image);
+        if grows_with_stage {
+            picture.stage_height = picture.stage_height.max(stage.least_height());
+            rooms += &room(class, stage.least_height());
+        }
+    }
+    picture.html += &rooms;
+    picture
+}
+
+/// Keeps room with an empty picture, because a page's content security policy may forbid the attribute `style`.
+fn room(class: &str, height: f64) -> String {
+    format!(r#"<svg class="kvs-room {class}" width="0" height="{height}" aria-hidden="true"></svg>"#)
+}
+
+fn draw_stage(stage: &Stage<'_>, options: &StageOptions) -> String {
+    let svg = stage.draw(&Interaction::default());
+    if options.is_locked {
+        image(svg)
+    } else {
+        image_for_taps(svg)
+    }
+}
+
+/// Draws the pane that is in front when the scene begins, unless that is the stage.
+fn draw_other_pane(reader: &SimulatedReader, options: &StageOptions, width: u32) -> Option<String> {
     let playthrough = reader.playthrough();
-    responsive(&|width| {
-        if let Some(game) = playthrough.game() {
-            return image_for_taps(figure::order::draw(game, width.into()).root);
-        }
-        if let Some(diagram) = playthrough.puzzle_diagram() {
-            return image_for_taps(diagram.board().draw(width.into(), HEIGHT.into()).root);
-        }
-        let player = &reader.player;
-        let options = playthrough.stage_options(player);
-        let panes = playthrough.panes(scene.header.figure, false);
-        match (playthrough.front_pane(&panes, None), scene.header.figure) {
-            (Pane::Figure(figure), _) => draw_figure(figure, player, options, width),
-            (_, Some(figure)) if scene.header.hides_stage() => draw_figure(figure, player, options, width),
-            _ => {
-                let stage = Stage::within(places, player, &options, width.into(), 0.0).draw(&Interaction::default());
-                if options.is_locked {
-                    image(stage)
-                } else {
-                    image_for_taps(stage)
-                }
-            }
-        }
-    })
+    if let Some(game) = playthrough.game() {
+        return Some(image_for_taps(figure::order::draw(game, width.into()).root));
+    }
+    if let Some(diagram) = playthrough.puzzle_diagram() {
+        return Some(image_for_taps(diagram.board().draw(width.into(), HEIGHT.into()).root));
+    }
+    let header = &reader.scene().header;
+    let panes = playthrough.panes(header.figure, false);
+    let figure = match playthrough.front_pane(&panes, None) {
+        Pane::Figure(figure) => figure,
+        _ if header.hides_stage() => header.figure?,
+        _ => return None,
+    };
+    Some(draw_figure(figure, &reader.player, options.clone(), width))
 }
 
 fn draw_figure(figure: Figure, player: &Player, options: StageOptions, width: u32) -> String {

@@ -8,6 +8,8 @@ use crate::emphasis::{InlineStyle, spans};
 pub(super) const NARROW: u32 = 350;
 /// The width of a picture that fills a column of text, in pixels.
 pub(super) const WIDE: u32 = 720;
+/// Both widths, each with the class by which the style sheet shows it.
+pub(super) const WIDTHS: [(&str, u32); 2] = [("kvs-narrow", NARROW), ("kvs-wide", WIDE)];
 
 pub(super) fn div(class: &str, content: &str) -> String {
     format!(r#"<div class="{class}">{content}</div>"#)
@@ -15,7 +17,7 @@ pub(super) fn div(class: &str, content: &str) -> String {
 
 /// Draws something in both widths. The style sheet shows the one that suits the page.
 pub(super) fn responsive(draw: &dyn Fn(u32) -> String) -> String {
-    div("kvs-narrow", &draw(NARROW)) + &div("kvs-wide", &draw(WIDE))
+    WIDTHS.map(|(class, width)| div(class, &draw(width))).concat()
 }
 
 /// Converts the inline Markdown of a scene's text.

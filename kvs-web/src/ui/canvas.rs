@@ -25,6 +25,12 @@ impl DomCanvas {
         self.show()
     }
 
+    /// Shows a picture that has been drawn for the element's [`size`](Self::size).
+    pub(crate) fn paint_picture(&mut self, picture: Element) -> Result<(), JsValue> {
+        self.next = Some(picture);
+        self.show()
+    }
+
     /// Replaces some layers of the picture that is shown, and keeps all others.
     pub(crate) fn paint_layers(&mut self, layers: impl IntoIterator<Item = Element>) -> Result<(), JsValue> {
         let Some(painter) = &mut self.painter else {

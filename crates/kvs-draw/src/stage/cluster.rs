@@ -19,7 +19,7 @@ const MESSAGE_WIDTH: f64 = 120.0;
 pub struct Stage<'a> {
     pub(super) view: ClusterView<'a>,
     pub(super) layout: Rc<Layout>,
-    /// What the cards and the links show.
+    /// The contents of the cards and the links.
     pub(super) moment: Rc<Moment>,
     /// The height of the room that the stage was asked to fill, in pixels.
     pub(super) room_height: f64,

@@ -1,4 +1,4 @@
-//! What an author has planned for a scene, so that its stage can keep room for it.
+//! The author's plan for a scene, from which its stage knows how much room to keep.
 
 use kvs_process::process::NodeId;
 use kvs_process::time::Time;

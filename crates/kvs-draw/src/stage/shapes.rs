@@ -36,7 +36,7 @@ pub(super) fn sign(class: Class, data: &str, at: Point, direction: Point) -> Ele
 
 /// Returns the head of an arrow whose tip is at `at`.
 pub(super) fn arrowhead(at: Point, direction: Point) -> Element {
-    sign(Class::Way, HEAD_PATH, at, direction).class(Class::Head)
+    sign(Class::Way, HEAD_PATH, at, direction)
 }
 
 /// Returns an arrow along these points, whose head points in this direction.

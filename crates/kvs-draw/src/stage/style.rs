@@ -65,7 +65,6 @@ pub(super) enum Class {
     Tint,
     Disc,
     Glow,
-    Head,
     Index,
     Missed,
     Name,

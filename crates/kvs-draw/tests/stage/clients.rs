@@ -1,5 +1,4 @@
-//! What clients show on the stage, the animated picture of the cluster: their latest request, its result, and
-//! buttons for the next request.
+//! A client's card shows her latest request, its result, and buttons for the next request.
 
 use super::{stage_after, stage_after_a_stale_read};
 use crate::picture::{card, texts};

@@ -288,8 +288,9 @@ impl StageCanvas {
         let options = run.stage_options();
         let stage = Stage::within(&self.places, &run.player, &options, width, height);
         self.backdrop = Backdrop::of(&run.player);
+        let picture = stage.draw(&self.interaction);
         self.make_room(stage.least_height().ceil(), height)?;
-        self.canvas.paint(|_, _| stage.draw(&self.interaction))
+        self.canvas.paint_picture(picture)
     }
 
     /// Tells the style sheet how much height the stage `needs`, and whether that takes all the room that it `has`.
@@ -301,7 +302,12 @@ impl StageCanvas {
         // A page's content security policy may forbid the attribute `style`, but not this way to set it.
         let frame = canvas.closest(".scene")?.unwrap_or(canvas);
         let style = frame.unchecked_ref::<HtmlElement>().style();
-        style.set_property("--stage", &format!("{needs}px"))
+        // Setting it makes the browser compute the styles of the whole frame again.
+        let needs = format!("{needs}px");
+        if style.get_property_value("--stage")? != needs {
+            style.set_property("--stage", &needs)?;
+        }
+        Ok(())
     }
 
     /// Like [`paint`](Self::paint), but keeps the cards if only messages have moved, which is several times faster.

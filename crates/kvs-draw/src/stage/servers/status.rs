@@ -71,9 +71,12 @@ pub(super) fn of_crashed(
         remarks.extend(contents.ownership_words().into_iter().take(1));
     }
     let mut rows: Vec<Row> = remarks.into_iter().map(remark_row).collect();
-    let kind = contents.kind_with_name().filter(|_| detail > Detail::Essential);
-    let kind = kind.map(|kind| remark_piece(kind + ","));
-    rows.push(kind.into_iter().chain([fault_piece("crashed")]).collect());
+    let mut last = Row::new();
+    if detail > Detail::Essential {
+        last.extend(contents.kind_with_name().map(|kind| remark_piece(kind + ",")));
+    }
+    last.push(fault_piece("crashed"));
+    rows.push(last);
     rows
 }
 
@@ -81,11 +84,14 @@ pub(super) fn of_crashed(
 fn facts(view: &ClusterView<'_>, id: NodeId, contents: &Contents<'_>, detail: Detail) -> Row {
     let is_small = detail == Detail::Essential;
     let term = contents.term_words().into_iter().next();
-    let kind = contents.kind_with_name().filter(|_| !is_small);
-    // The crown already says who leads.
-    let role = contents.vote().or(contents.role().map(String::from));
-    let role = role.filter(|_| !is_small || term.is_none() || is_chain(view.config));
-    let mut facts: Row = kind.into_iter().chain(role).map(remark_piece).collect();
+    let mut facts = Row::new();
+    if !is_small {
+        facts.extend(contents.kind_with_name().map(remark_piece));
+    }
+    // On a small card with a term, the crown is enough to say who leads.
+    if !is_small || term.is_none() || is_chain(view.config) {
+        facts.extend(contents.vote().or(contents.role().map(String::from)).map(remark_piece));
+    }
 
     let style = match contents.status.as_ref().and_then(|status| status.term) {
         Some(term) if view.options.cards.has_field("term") => Style::LABEL.in_hue(hue_of_term(term)),

@@ -179,7 +179,9 @@ impl Selector<'_> {
                 Vec::from_iter((left_out > 0).then(|| format!("+{left_out} more"))),
             );
         };
-        if let Some(lines) = moving.lines(lines_max).filter(|_| self.detail == Detail::Full) {
+        if self.detail == Detail::Full
+            && let Some(lines) = moving.lines(lines_max)
+        {
             return (lines, Vec::new());
         }
 
@@ -221,11 +223,11 @@ impl Selector<'_> {
         if self.detail == Detail::Brief {
             row.extend(line.notes.last().cloned().map(remark_piece));
         }
-        let note = line.notes.first().filter(|_| self.detail == Detail::Full);
-        [row]
-            .into_iter()
-            .chain(note.map(|note| vec![remark_piece(note.clone())]))
-            .collect()
+        let mut rows = vec![row];
+        if self.detail == Detail::Full {
+            rows.extend(line.notes.first().map(|note| vec![remark_piece(note.clone())]));
+        }
+        rows
     }
 
     fn field_rows(&self, values: &Values<'_>, contents: &Contents<'_>, has_values: bool) -> Vec<Row> {

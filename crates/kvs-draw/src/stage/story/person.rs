@@ -21,7 +21,7 @@ const ENTRIES_MAX: usize = 5_000;
 /// With more people than this, they show only their names when the servers do.
 const DETAILED_PEOPLE_MAX: usize = 4;
 
-/// What a person's card says.
+/// The words on a person's card.
 pub(in crate::stage) struct Speech {
     /// Her request, her wish or her latest notification.
     subject: Option<String>,
@@ -84,10 +84,10 @@ impl Speech {
         let is_tight = matches!(detail, Detail::Essential | Detail::Name) && !view.options.is_scene;
         let mut rows = Vec::new();
         if detail > Detail::Name || view.people.len() <= DETAILED_PEOPLE_MAX {
-            let subject = self
-                .subject
-                .filter(|_| self.reply.is_none() || !(is_on_button || is_tight));
-            rows.extend(subject.map(|words| vec![Piece::Words(words, Style::BODY)]));
+            let is_reply_enough = self.reply.is_some() && (is_on_button || is_tight);
+            if !is_reply_enough {
+                rows.extend(self.subject.map(|words| vec![Piece::Words(words, Style::BODY)]));
+            }
             rows.extend(self.reply.map(|reply| reply.into_row(is_tight)));
         }
         Card {

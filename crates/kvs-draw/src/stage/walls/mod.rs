@@ -112,11 +112,11 @@ pub(super) struct Walls {
 impl Walls {
     pub(super) fn new(stage: &Stage<'_>, sketches: &[Sketch]) -> Self {
         let Stage { view, layout, .. } = stage;
-        let straight = layout.has_wires.then(|| layout.places.walls(&stage.moment, &[]).lines);
-        let straight = straight.unwrap_or_default();
+        let mut marks = layout.places.walls(&stage.moment, &[]);
+        let straight = if layout.has_wires { &marks.lines[..] } else { &[] };
         let cuts = Cuts::new(view.player).standing.into_iter().enumerate();
         let mut walls: Vec<Wall> = cuts
-            .filter_map(|(index, cut)| Wall::new(stage, index, cut, sketches, &straight))
+            .filter_map(|(index, cut)| Wall::new(stage, index, cut, sketches, straight))
             .collect();
 
         let mut drawn = Vec::new();
@@ -136,7 +136,9 @@ impl Walls {
                 }
             }));
         }
-        let marks = layout.places.walls(&stage.moment, &drawn);
+        if !drawn.is_empty() {
+            marks = layout.places.walls(&stage.moment, &drawn);
+        }
         let node = |index: usize| layout.roster.nodes()[index];
         let crossings = marks.crossings.iter();
         let ends: Vec<([NodeId; 2], Point)> = crossings.map(|end| (end.link.map(node), end.at.into())).collect();
