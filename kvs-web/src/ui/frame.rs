@@ -9,6 +9,7 @@ use std::rc::Rc;
 use gloo_render::{AnimationFrame, request_animation_frame};
 use gloo_timers::callback::Timeout;
 use wasm_bindgen::JsCast;
+use web_sys::Performance;
 use yew::Callback;
 
 /// The shortest idle time that is worth sleeping on a timer. For anything shorter, the loop keeps requesting frames.
@@ -109,10 +110,13 @@ impl FrameLoop {
 
 /// Milliseconds since this page or worker started. Unlike the date, this clock is monotonic.
 pub fn elapsed_ms() -> f64 {
-    // A worker has no `window`, so go through the global object.
-    js_sys::Reflect::get(&js_sys::global(), &"performance".into())
-        .and_then(JsCast::dyn_into::<web_sys::Performance>)
-        .map_or(0.0, |performance| performance.now())
+    thread_local! {
+        // A worker has no `window`, so go through the global object.
+        static CLOCK: Option<Performance> = js_sys::Reflect::get(&js_sys::global(), &"performance".into())
+            .and_then(JsCast::dyn_into)
+            .ok();
+    }
+    CLOCK.with(|clock| clock.as_ref().map_or(0.0, Performance::now))
 }
 
 pub(crate) fn prefers_reduced_motion() -> bool {

@@ -38,11 +38,22 @@ impl Page {
 
     /// Waits until the text of an element contains some words.
     pub(crate) fn wait_for_text(&self, selector: &str, words: &str) {
-        let text = format!("document.querySelector({})?.textContent", json!(selector));
-        self.wait_until(
-            &format!("{selector} says `{words}`"),
-            &format!("return {text}.includes({})", json!(words)),
+        let script = format!(
+            "return document.querySelector({})?.textContent ?? null",
+            json!(selector)
         );
+        let began = Instant::now();
+        loop {
+            let text = self.script(&script);
+            if text.as_str().is_some_and(|text| text.contains(words)) {
+                return;
+            }
+            assert!(
+                began.elapsed() < TIMEOUT,
+                "waited {TIMEOUT:?} until {selector} says `{words}`, but it says {text}"
+            );
+            thread::sleep(POLL);
+        }
     }
 
     /// Waits until a selector matches exactly this many elements.

@@ -42,7 +42,7 @@ fn scene_with_a_question_can_be_played_through() {
     page.click("[data-testid=scene-back]");
     wait_for_phase(&page, "asking");
     page.click("[data-testid=open-page]");
-    page.wait_for_text(".lab [data-node=Alice]", "1 confirmed");
+    page.wait_for_text(".lab [data-node=Alice]", "set x to 1 confirmed");
     page.wait_for("[data-wall]");
 }
 

@@ -25,6 +25,7 @@ fn client_sends_a_put_while_the_cluster_stays_in_view() {
 
         assert_eq!(was_in_view, true, "Put is hidden at a width of {}", screen.width);
         page.wait_for_text("[data-node=Bob]", "confirmed");
+        page.wait_for("[data-node=Bob][aria-label*='set x to red: confirmed']");
         page.wait_for_text("[data-node=Tokyo]", "red");
         page.wait_for_text(".own .figure-box", "red");
     }
@@ -43,5 +44,6 @@ fn added_client_sends_a_put_with_the_enter_key() {
     page.type_in("figs");
     page.press(key::ENTER);
 
-    page.wait_for("[data-node=Carol][aria-label*='figs']");
+    page.wait_for_text("[data-node=Carol]", "put figs");
+    page.wait_for_text("[data-node=Berlin]", "cart = figs");
 }

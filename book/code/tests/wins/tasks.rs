@@ -317,3 +317,24 @@ fn an_author_is_warned_of_a_note_at_a_hidden_server() {
 
     assert_eq!(warnings.iter().map(|warning| warning.line).collect::<Vec<_>>(), [5]);
 }
+
+#[test]
+fn hidden_notes_before_another_ending_are_reported_once() {
+    let lines = [
+        "zoo replicated",
+        "hide R3",
+        r#"note R3 "one""#,
+        r#"note R3 "two""#,
+        r#"say "Look.""#,
+        "run 1s",
+        r#"say "The end.""#,
+        "run 1s",
+        "instead",
+        r#"say "Another end.""#,
+        "run 2s",
+    ];
+
+    let warnings = Review::new(&lines.join("\n"), crate::library()).unwrap().hidden_notes();
+
+    assert_eq!(warnings.iter().map(|warning| warning.line).collect::<Vec<_>>(), [3, 4]);
+}

@@ -2,7 +2,7 @@
 
 use std::f64::consts::{FRAC_PI_2, TAU};
 
-use kvs_layout::{Item, Panel, PanelKind};
+use kvs_layout::{Hue, Icon, Item, Panel, PanelKind, Rect, Sign};
 use kvs_player::statements::Highlight;
 use kvs_player::{Followed, queue_length};
 use kvs_process::process::NodeId;
@@ -22,6 +22,12 @@ use crate::sheet::fill_panel;
 const BUTTON_HIT_MARGIN: f64 = 2.0;
 /// The distance between the dots that stand for queued requests.
 const QUEUE_SPACING: f64 = 9.0;
+/// The measures of a power button on the corner of a card.
+const POWER_SIDE: f64 = 17.0;
+const POWER_PADDING: f64 = 2.5;
+const POWER_INSET: f64 = 4.0;
+/// On a narrower card, a finger that aims at the data would hit that button. The server's menu stands in for it.
+const POWER_CARD_WIDTH_MIN: f64 = 75.0;
 const TIMER_RADIUS: f64 = 5.5;
 const ALARM_RADIUS: f64 = 9.0;
 
@@ -45,7 +51,12 @@ pub(super) fn draw(frame: &Frame<'_>, mut cards: Vec<Panel>) -> CardLayers {
         };
         // A button mustn't be inside another one.
         let controls = take_controls(&mut card);
+        let has_handle = controls.iter().any(|control| control.kind == PanelKind::Handle);
+        let body = card.area.into();
         layers.nodes.push(drawing.card(card));
+        if !has_handle {
+            layers.nodes.extend(drawing.corner_power_button(body));
+        }
         let mut requests = frame.view.options.buttons_of(drawing.id).map(|(index, _)| index);
         for control in controls {
             match control.kind {
@@ -139,6 +150,28 @@ impl CardDrawing<'_> {
         let (_, due) = timers.into_iter().find(|(timer, _)| timer.name() == name)?;
         let left = due.since(view.player.now()).as_us() as f64 / longest.as_us().max(1) as f64;
         Some(1.0 - left.min(1.0))
+    }
+
+    /// Draws the power button of a server whose title has no room for one.
+    fn corner_power_button(&self, body: Area) -> Option<Element> {
+        let view = self.frame.view;
+        if view.options.is_locked || !view.config.is_server(self.id) || body.width() < POWER_CARD_WIDTH_MIN {
+            return None;
+        }
+        let area = Rect::from_center_size((body.right - POWER_INSET, body.top), (POWER_SIDE, POWER_SIDE));
+        let sign = Sign {
+            icon: Icon::Power,
+            area: area.inset(-POWER_PADDING),
+            hue: Hue::None,
+        };
+        let panel = Panel {
+            kind: PanelKind::Handle,
+            area,
+            hue: Hue::None,
+            nodes: Vec::new(),
+            children: vec![Item::Sign(sign)],
+        };
+        Some(self.power_button(&panel).class(Class::Corner))
     }
 
     fn power_button(&self, panel: &Panel) -> Element {

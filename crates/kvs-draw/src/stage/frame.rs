@@ -22,7 +22,7 @@ pub(super) struct Frame<'a> {
     pub(super) view: &'a ClusterView<'a>,
     pub(super) layout: &'a Layout,
     pub(super) moment: &'a Moment,
-    pub(super) walls: Walls,
+    pub(super) walls: &'a Walls,
     pub(super) selection: Selection,
     pub(super) highlight: &'a Highlight,
     pub(super) anomaly: Option<&'a AnomalyHighlight>,

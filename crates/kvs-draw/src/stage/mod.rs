@@ -56,7 +56,7 @@ pub use self::cuts::Cuts;
 pub use self::gestures::{Gestures, takes_requests};
 pub use self::options::{RequestButton, StageOptions};
 pub use self::part::{Intent, StagePart};
-pub use self::picture::Interaction;
+pub use self::picture::{Interaction, Scenery};
 pub(crate) use self::pieces::{ServerCard, Token};
 pub use self::places::Places;
 pub use self::plot::{Story, StoryRun};

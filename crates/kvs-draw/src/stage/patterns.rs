@@ -1,5 +1,7 @@
 //! Lists the arrangements that suit a store: wires for a few servers, a ring for peers, and ranks for roles or shards.
 
+use std::ops::RangeInclusive;
+
 use kvs_layout::cluster::Arrangement;
 use kvs_process::process::NodeId;
 use kvs_process::store::Role;
@@ -13,6 +15,8 @@ use super::view::ClusterView;
 const WIRED_SERVERS_MAX: usize = 7;
 const WIRED_PEOPLE_MAX: usize = 4;
 const RING_SERVERS_MAX: usize = 11;
+/// So many peers stay on their ring, even if rows would be lower.
+const KEPT_RING_SIZES: RangeInclusive<usize> = 4..=6;
 
 /// Returns the sets of links that might get wires: all that the author's run uses, and those of a cluster at rest.
 pub(super) fn wired(view: &ClusterView<'_>, snapshots: &[Snapshot], detail: Detail) -> Vec<Vec<[usize; 2]>> {
@@ -92,7 +96,9 @@ pub(super) fn open(view: &ClusterView<'_>, roster: &Roster, detail: Detail) -> V
     };
     // To save room, one may mix peers, but not shards or roles.
     let has_groups = view.config.has_role(Role::Acceptor) || view.config.shard_size() > Some(1);
-    if detail <= Detail::Essential && own != all && !has_groups {
+    // In two rows, the links of a few peers would be a tangle.
+    let needs_ring = matches!(&own, Arrangement::Ring(peers) if KEPT_RING_SIZES.contains(&peers.len()));
+    if detail <= Detail::Essential && own != all && !has_groups && !needs_ring {
         vec![own, all]
     } else {
         vec![own]

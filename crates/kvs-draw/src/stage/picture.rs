@@ -1,5 +1,7 @@
 //! Puts the layers of the stage together.
 
+use std::cell::OnceCell;
+
 use kvs_layout::{Item, Line, LineKind, Panel, PanelKind, Sheet};
 use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
@@ -38,6 +40,12 @@ pub struct Interaction {
     pub anomaly: Option<AnomalyHighlight>,
 }
 
+/// The things that messages pass, which the frames of an animation share. Each whole picture needs a new one.
+#[derive(Default)]
+pub struct Scenery {
+    walls: OnceCell<Walls>,
+}
+
 impl Stage<'_> {
     /// Draws the stage as an `svg` element. Each clickable element names its [`StagePart`](super::StagePart) in an
     /// attribute.
@@ -46,7 +54,8 @@ impl Stage<'_> {
             Some(inputs) => Preview::mirroring(self, inputs),
             None => interaction.gestures.preview(self),
         };
-        let frame = self.frame(interaction, preview.nodes());
+        let walls = Walls::new(self, interaction.gestures.sketches());
+        let frame = self.frame(interaction, &walls, preview.nodes());
         let sheet = self.layout.places.draw(&self.moment, &frame.walls.marks);
         let is_tall = self.height() > self.room_height + 1.0;
         draw_layers(&frame, sheet, &preview).class_if(is_tall && !self.view.options.is_still, Class::Tall)
@@ -54,8 +63,10 @@ impl Stage<'_> {
 
     /// Draws only those children of the `svg` element that have the moving messages. Between two steps, little else
     /// moves, so an animation can keep the rest of its last picture.
-    pub fn draw_messages(&self, interaction: &Interaction) -> [Element; 2] {
-        message_layers(messages::draw(&self.frame(interaction, &[]), None))
+    pub fn draw_messages(&self, interaction: &Interaction, scenery: &Scenery) -> [Element; 2] {
+        let sketches = interaction.gestures.sketches();
+        let walls = scenery.walls.get_or_init(|| Walls::new(self, sketches));
+        message_layers(messages::draw(&self.frame(interaction, walls, &[]), None))
     }
 
     /// Returns the cards, the links, the straight walls and the traces as plain data, which can list its flaws.
@@ -63,12 +74,12 @@ impl Stage<'_> {
         self.layout.places.draw(&self.moment, &Walls::new(self, &[]).marks)
     }
 
-    fn frame<'a>(&'a self, interaction: &'a Interaction, previewed: &'a [NodeId]) -> Frame<'a> {
+    fn frame<'a>(&'a self, interaction: &'a Interaction, walls: &'a Walls, previewed: &'a [NodeId]) -> Frame<'a> {
         Frame {
             view: &self.view,
             layout: &self.layout,
             moment: &self.moment,
-            walls: Walls::new(self, interaction.gestures.sketches()),
+            walls,
             selection: interaction.selection,
             highlight: &interaction.highlight,
             anomaly: interaction.anomaly.as_ref(),

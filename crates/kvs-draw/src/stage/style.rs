@@ -44,6 +44,7 @@ pub(super) enum Class {
     Person,
     Pill,
     Power,
+    Corner,
     Queued,
     Remark,
     Rumor,

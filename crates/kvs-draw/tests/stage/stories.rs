@@ -159,18 +159,20 @@ fn each_wire_arrow_crash_and_value_is_true_of_the_run() {
                 continue;
             };
             let shown = words_on(card).concat();
-            if !player.world().is_up(node) || server.hides_values() || shown.contains("more") {
+            if !player.world().is_up(node) || server.hides_values() {
                 continue;
             }
+            let mut left_out = 0;
             for key in KEYS.map(|key| Key::new(key).unwrap()) {
                 let is_stored = server.storage().contains_key(&key);
                 for value in server.read(&key).values().unwrap_or_default() {
-                    assert!(
-                        !is_stored || shown.contains(value.as_str()),
-                        "{case}: {value} isn't in {shown}"
-                    );
+                    left_out += usize::from(is_stored && !shown.contains(value.as_str()));
                 }
             }
+            assert!(
+                left_out == 0 || shown.contains(&format!("+{left_out} more")),
+                "{case}: {left_out} values aren't in {shown}"
+            );
         }
     });
 

@@ -26,16 +26,15 @@ pub(super) fn place(builder: &Builder<'_>, height: f64) -> Placed {
     let height = height.max(HEIGHT_MIN);
     let beside = builder.people_in_column(height);
     let aisle = if beside.cards.is_empty() { 0.0 } else { AISLE };
-    let (mut placed, room) = if width >= COLUMNS_WIDTH_MIN && beside.height <= height {
+    let above = builder.people_in_rows();
+    let top = above.height + aisle;
+    let bottom = height.max(top + HEIGHT_MIN);
+    let (mut placed, room) = if width >= COLUMNS_WIDTH_MIN && beside.height <= bottom {
         let left = longest(beside.cards.iter().map(|card| card.area.x1)).max(MARGIN) + aisle;
-        (beside, Rect::new(left, 0.0, width - MARGIN, height))
+        let room = Rect::new(left, 0.0, width - MARGIN, height.max(beside.height));
+        (beside, room)
     } else {
-        let above = builder.people_in_rows();
-        let top = above.height + aisle;
-        (
-            above,
-            Rect::new(MARGIN, top, width - MARGIN, height.max(top + HEIGHT_MIN)),
-        )
+        (above, Rect::new(MARGIN, top, width - MARGIN, bottom))
     };
 
     let servers = cluster.servers();

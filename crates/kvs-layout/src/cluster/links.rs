@@ -7,7 +7,7 @@ use super::layout::{ClusterLayout, Routing};
 use super::router::{Door, Router};
 use super::seating::SeatedCard;
 use super::wiring::Wire;
-use crate::geometry::span_in;
+use crate::geometry::{parts, span_in};
 
 /// The least distance between a straight link and a card that it passes.
 const CLEARANCE: f64 = 5.0;
@@ -69,15 +69,34 @@ impl ClusterLayout {
             };
         }
         let nodes = [one.min(other), one.max(other)];
-        let points = self.straight_way(nodes).unwrap_or_else(|| {
-            let mut found = self.found_ways.borrow_mut();
-            found.entry(nodes).or_insert_with(|| self.square_way(nodes)).clone()
-        });
         Link {
             nodes,
-            points,
+            points: self.straight_way(nodes).unwrap_or_else(|| self.remembered_way(nodes)),
             wire: None,
         }
+    }
+
+    fn remembered_way(&self, nodes: [usize; 2]) -> Vec<Point> {
+        if let Some(points) = self.found_ways.borrow().get(&nodes) {
+            return points.clone();
+        }
+        let points = self.square_way(nodes);
+        self.found_ways.borrow_mut().insert(nodes, points.clone());
+        points
+    }
+
+    /// Returns the parts of the lines that a new link shouldn't follow. If it shared a lane with a link between two
+    /// other nodes, nobody could tell which ends belong together.
+    fn taken_lanes(&self, nodes: [usize; 2]) -> Vec<Rect> {
+        let mut lanes: Vec<Rect> = self.wiring.wires.iter().flat_map(Wire::parts).collect();
+        if !self.shares_lanes() {
+            for (ends, points) in self.found_ways.borrow().iter() {
+                if !ends.iter().any(|end| nodes.contains(end)) {
+                    lanes.extend(parts(points).map(|part| Rect::from_points(part.p0, part.p1)));
+                }
+            }
+        }
+        lanes
     }
 
     /// Tries the line between the middles of two cards, and then one that is nearer to the middle of the cluster.
@@ -116,7 +135,7 @@ impl ClusterLayout {
     /// Goes around the rests if it can, and else only around the cards.
     fn square_way(&self, nodes: [usize; 2]) -> Vec<Point> {
         let cards: Vec<Rect> = self.seating.solid_cards().map(SeatedCard::footprint).collect();
-        let wires: Vec<Rect> = self.wiring.wires.iter().flat_map(Wire::parts).collect();
+        let wires = self.taken_lanes(nodes);
         let ends = nodes.map(|node| self.seating.cards[node].area);
         let [starts, goals] = [0, 1].map(|end| self.doors_of(&self.seating.cards[nodes[end]], ends[1 - end]));
         let find = |obstacles: &[Rect]| {

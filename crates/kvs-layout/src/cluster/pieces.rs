@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use kurbo::{Size, Vec2};
 
 use super::content::{Button, Chip, Cluster, Message, MessageState, Piece, Row};
-use crate::{Align, Block, Emphasis, Hue, PanelKind, Paragraph, Style, TypeScale, longest};
+use crate::{Align, Block, Emphasis, Hue, Icon, PanelKind, Paragraph, Style, TypeScale, longest};
 
 const ICON_SIDE: f64 = 15.0;
 /// How far an icon or a blank reaches below the baseline.
@@ -62,7 +62,15 @@ impl Typesetter {
     }
 
     pub(super) fn row(&self, row: &[Piece], room: f64) -> Block {
-        self.paragraph(row, room).wrap(room, Align::Start)
+        let block = self.paragraph(row, room).wrap(room, Align::Start);
+        // A check mark only repeats the word before it, so it doesn't get a line of its own.
+        if let [words @ .., Piece::Icon(Icon::Check, _)] = row {
+            let unchecked = self.row(words, room);
+            if !words.is_empty() && unchecked.size.height + ICON_SIDE <= block.size.height {
+                return unchecked;
+            }
+        }
+        block
     }
 
     /// Sets rows beside each other as far as they fit, and centers the lines.

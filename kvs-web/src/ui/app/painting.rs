@@ -61,11 +61,12 @@ impl App {
             }
             report_changes(ctx, changes);
         }
-        let needs_render = renders_batch || has_paused;
-        if needs_render {
-            self.refresh_panels(now_ms);
+        if !renders_batch && !has_paused {
+            return false;
         }
-        needs_render
+        self.refresh_panels(now_ms);
+        // Without a figure, its batch has nothing to render.
+        has_paused || self.figure.canvas.node.get().is_some() || !self.panels.is_due(PanelGroup::Figure)
     }
 
     /// Marks the player as changed, so that the panels in this frame's batch render again.

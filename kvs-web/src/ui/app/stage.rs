@@ -5,7 +5,7 @@
 use std::ops::{Index, IndexMut};
 
 use kvs_draw::Selection;
-use kvs_draw::stage::{Intent, Interaction, Places, Point, Stage, StagePart};
+use kvs_draw::stage::{Intent, Interaction, Places, Point, Scenery, Stage, StageOptions, StagePart};
 use kvs_player::Player;
 use kvs_player::statements::Highlight;
 use kvs_process::process::NodeId;
@@ -94,6 +94,9 @@ pub(super) struct StageCanvas {
     places: Places,
     /// The moment that the cards show.
     backdrop: Option<Backdrop>,
+    /// The options and the scenery of that moment.
+    options: StageOptions,
+    scenery: Scenery,
 }
 
 /// The state that the cards were drawn for. While it stays the same, only messages move.
@@ -282,11 +285,12 @@ impl StageCanvas {
         self.interaction.highlight = self.highlight.clone();
         self.interaction.anomaly = run.explanation().and_then(|explanation| explanation.highlight.clone());
         self.backdrop = None;
+        self.scenery = Scenery::default();
         let Some((width, height)) = self.canvas.size() else {
             return Ok(());
         };
-        let options = run.stage_options();
-        let stage = Stage::within(&self.places, &run.player, &options, width, height);
+        self.options = run.stage_options();
+        let stage = Stage::within(&self.places, &run.player, &self.options, width, height);
         self.backdrop = Backdrop::of(&run.player);
         let picture = stage.draw(&self.interaction);
         self.make_room(stage.least_height().ceil(), height)?;
@@ -315,9 +319,10 @@ impl StageCanvas {
         if self.backdrop.is_none() || self.backdrop != Backdrop::of(&run.player) {
             return self.paint(run);
         }
-        let options = run.stage_options();
-        match Stage::resume(&self.places, &run.player, &options) {
-            Some(stage) => self.canvas.paint_layers(stage.draw_messages(&self.interaction)),
+        match Stage::resume(&self.places, &run.player, &self.options) {
+            Some(stage) => self
+                .canvas
+                .paint_layers(stage.draw_messages(&self.interaction, &self.scenery)),
             None => self.paint(run),
         }
     }

@@ -65,7 +65,7 @@ pub fn Guarantees(props: &GuaranteesProps) -> Html {
                 { for claimed.iter().map(row) }
                 { props.player.read(|player| availability(player.config())).map(availability_row) }
             </ul>
-            if let Some(note) = note { <p class="hint" data-testid="checked">{ note }</p> }
+            <p class="hint checked" data-testid="checked">{ note }</p>
             { props.children.clone() }
             if !others.is_empty() {
                 <details>

@@ -19,8 +19,8 @@ use crate::vocabulary::plain;
 
 /// The most moved keys that are named, if they can't have a line each.
 const NAMED_MOVES_MAX: usize = 6;
-/// This many servers keep their power buttons on small cards.
-const FEW_SERVERS: usize = 3;
+/// This many servers show their data even on the smallest cards.
+const SERVERS_WITH_DATA_MAX: usize = 12;
 
 /// The keys of a card, before they get their slots.
 #[derive(Clone, Default, PartialEq)]
@@ -36,6 +36,9 @@ pub(in crate::stage) struct StoredKeys {
 pub(in crate::stage) fn summarize(view: &ClusterView<'_>, id: NodeId, detail: Detail) -> (Card, StoredKeys) {
     let contents = Contents::new(view, id);
     let (mut card, keys) = match detail {
+        Detail::Name if view.world.is_up(id) && view.servers.len() <= SERVERS_WITH_DATA_MAX => {
+            Selector { view, id, detail }.stored_state(&contents)
+        }
         Detail::Name | Detail::Dots => Default::default(),
         _ if view.world.is_up(id) => {
             let (card, keys) = Selector { view, id, detail }.stored_state(&contents);
@@ -61,15 +64,11 @@ pub(in crate::stage) fn summarize(view: &ClusterView<'_>, id: NodeId, detail: De
     (card, keys)
 }
 
-/// On a small card, a finger that aims at the data would hit the button. The server's menu stands in for it.
+/// Returns the power button in a card's title. A small card has no room for it, and gets one on its corner.
 fn handle(view: &ClusterView<'_>, id: NodeId, detail: Detail) -> Option<Button> {
     let is_offered = view.offers_crashes();
     let verb = if view.world.is_up(id) { "Crash" } else { "Restart" };
-    // Only a stage that shares its room with another leaves out the buttons of its people.
-    let is_compared = !view.options.unseen_buttons.is_empty();
-    let has_room =
-        detail >= Detail::Brief || (detail == Detail::Essential && view.servers.len() <= FEW_SERVERS && !is_compared);
-    (!view.options.is_locked && (is_offered || has_room)).then(|| Button {
+    (!view.options.is_locked && (is_offered || detail >= Detail::Brief)).then(|| Button {
         icon: Some(Icon::Power),
         label: if is_offered { verb.into() } else { String::new() },
         hue: Hue::None,

@@ -18,6 +18,8 @@ use crate::stage::view::ClusterView;
 const SAMPLES_MAX: usize = 12;
 /// Traffic takes long to simulate, and its moments look alike, so only this much of it is played.
 const TRAFFIC_TIME: Span = Span::from_ms(300);
+/// Queues take longer than that to build up, so each server has room for lines like this one.
+const SPARE_QUEUE_WORDS: &str = "999 waiting";
 /// The time that a rehearsal gives a store to start, and each of its steps.
 const START_TIME: Span = Span::from_secs(2);
 const STEP_TIME: Span = Span::from_ms(700);
@@ -77,7 +79,7 @@ fn with_queues(mut snapshot: Snapshot, view: &ClusterView<'_>) -> Snapshot {
     let lines = view.servers.len().min(2);
     for card in &mut snapshot.moment.cards[view.people.len()..] {
         card.status
-            .extend(vec![vec![Piece::Words("999 waiting".into(), Style::SMALL)]; lines]);
+            .extend(vec![vec![Piece::Words(SPARE_QUEUE_WORDS.into(), Style::SMALL)]; lines]);
     }
     snapshot
 }
