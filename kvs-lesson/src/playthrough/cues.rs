@@ -25,7 +25,7 @@ impl Playthrough {
         StageOptions {
             is_locked: self.is_locked(),
             run: self.part,
-            height_max: Some(self.scene.stage_height_max()),
+            height_max: self.scene.stage_height_max(),
             ..self.with_guidance(options, player)
         }
     }

@@ -109,9 +109,10 @@ fn first_picture(scene: &Rc<Scene>) -> Picture {
     let places = Places::default();
     let options = reader.playthrough().stage_options(&reader.player);
     let grows_with_stage = scene.puzzle.is_none() && !scene.header.has_workbench() && !scene.header.hides_stage();
+    let height = if grows_with_stage { 0.0 } else { HEIGHT.into() };
     let mut rooms = String::new();
     for (class, width) in WIDTHS {
-        let stage = LazyCell::new(|| Stage::within(&places, &reader.player, &options, width.into(), 0.0));
+        let stage = LazyCell::new(|| Stage::within(&places, &reader.player, &options, width.into(), height));
         let image = draw_other_pane(&reader, &options, width).unwrap_or_else(|| draw_stage(&stage, &options));
         picture.html += &div(class, &image);
         if grows_with_stage {

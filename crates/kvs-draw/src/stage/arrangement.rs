@@ -107,9 +107,9 @@ impl Arranger<'_> {
         let has_choices = !options.cards.fields.is_empty() || !options.cards.keys.is_empty();
         match self.view.servers.len() {
             count if count > CARDS_MAX => Detail::Dots,
-            ..=DETAILED_SERVERS_MAX if options.is_scene => Detail::Brief,
+            ..=DETAILED_SERVERS_MAX if options.prefers_detail() => Detail::Brief,
             ..=DETAILED_SERVERS_MAX => Detail::Essential,
-            ..=DETAILED_SCENE_SERVERS_MAX if options.is_scene => Detail::Essential,
+            ..=DETAILED_SCENE_SERVERS_MAX if options.prefers_detail() => Detail::Essential,
             _ if has_choices => Detail::Essential,
             ..=NAMED_SERVERS_MAX if self.view.config.shard_size() <= Some(NAMED_SHARD_SIZE_MAX) => Detail::Name,
             _ => Detail::Dots,
@@ -142,10 +142,10 @@ impl Arranger<'_> {
             let places = ClusterLayout::new(&cluster, arrangements, room)?;
             Some((arrangements[places.arrangement()].clone(), places))
         };
-        // Wires tell more than any other arrangement, so only free play gives them up for the sake of height.
+        // Wires tell more than any other arrangement, so only a fixed room gives them up for the sake of height.
         let mut first: Vec<Arrangement> = wired.into_iter().map(Arrangement::Wires).collect();
         let open = patterns::open(view, roster, detail);
-        if detail < Detail::Full && !view.options.is_scene {
+        if detail < Detail::Full && !view.options.prefers_detail() {
             first.extend(open.clone());
         }
         let any = [

@@ -41,7 +41,7 @@ pub struct StageOptions {
     pub key: Option<Key>,
     /// The author's words for people and requests.
     pub words: AuthorsWords,
-    /// Whether the stage is that of a scene, which gives up less of its detail than free play does.
+    /// Whether the stage is that of a scene, and not of free play.
     pub is_scene: bool,
     /// The scene's runs, for all of which the stage keeps room.
     pub story: Option<Arc<Story>>,
@@ -110,6 +110,11 @@ impl StageOptions {
             buttons,
             ..Self::default()
         }
+    }
+
+    /// Whether the stage would rather outgrow its room than give up much detail. In a room of a fixed size, it can't.
+    pub(super) fn prefers_detail(&self) -> bool {
+        self.is_scene && (self.is_still || self.height_max.is_some())
     }
 
     pub(super) fn is_main_key(&self, key: &Key) -> bool {
