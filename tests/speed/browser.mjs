@@ -7,6 +7,7 @@ import sirv from "sirv";
 
 export const LAPTOP = { viewport: { width: 1366, height: 768 } };
 export const PHONE = { viewport: { width: 390, height: 700 }, deviceScaleFactor: 2, isMobile: true, hasTouch: true };
+const SLOWDOWN = 4;
 
 export class Site {
   static async start() {
@@ -37,6 +38,12 @@ export class Site {
     await this.browser.close();
     this.server.close();
   }
+}
+
+/** Gives a page the processor of a cheap phone. */
+export async function slowDown(page) {
+  const session = await page.context().newCDPSession(page);
+  await session.send("Emulation.setCPUThrottlingRate", { rate: SLOWDOWN });
 }
 
 /** Scrolls to a scene of the open chapter, waits until it is live, and returns its locator. */

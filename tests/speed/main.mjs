@@ -3,8 +3,9 @@ import { Site } from "./browser.mjs";
 import { printGrowth } from "./growth.mjs";
 import { printPhone } from "./phone.mjs";
 import { printRefutations } from "./refutations.mjs";
+import { printStage } from "./stage.mjs";
 
-const GROUPS = { growth: printGrowth, phone: printPhone, refutations: printRefutations };
+const GROUPS = { growth: printGrowth, phone: printPhone, stage: printStage, refutations: printRefutations };
 
 const names = process.argv.slice(2);
 const unknown = names.find((name) => !Object.hasOwn(GROUPS, name));

@@ -1,9 +1,8 @@
 // Plays stores and scenes on an emulated phone with a slowed processor, and times frames and taps.
 import { scenesOfBook } from "./book.mjs";
-import { PHONE, goToScene } from "./browser.mjs";
+import { PHONE, goToScene, slowDown } from "./browser.mjs";
 import { duration, isSelected, median, printHead, printRow } from "./table.mjs";
 
-const SLOWDOWN = 4;
 /** The time between two taps. */
 const PAUSE_MS = 1_500;
 /** The Event Timing API doesn't report shorter events. */
@@ -49,8 +48,7 @@ function record() {
 }
 
 async function play(page, area, selectors) {
-  const session = await page.context().newCDPSession(page);
-  await session.send("Emulation.setCPUThrottlingRate", { rate: SLOWDOWN });
+  await slowDown(page);
   await page.waitForTimeout(PAUSE_MS);
   await page.evaluate(record);
 

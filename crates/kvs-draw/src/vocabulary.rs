@@ -36,5 +36,5 @@ pub(crate) fn values_words(values: &[Value]) -> String {
         return "nothing".into();
     }
     let words: Vec<String> = values.iter().map(|value| plain(value.as_str())).collect();
-    words.join(", ")
+    words.join(" and ")
 }

@@ -5,6 +5,7 @@ use kvs_draw::stage::{Intent, Interaction, Point, Stage, StageOptions, StagePart
 use kvs_player::{Command, Player};
 use kvs_process::process::NodeId;
 
+use crate::drawing::attribute;
 use crate::picture::{drag, find};
 use crate::runs::run;
 
@@ -66,7 +67,15 @@ impl Screen {
 
     /// Returns the corners of a loop around a node. The fifth point closes the loop.
     pub(crate) fn outline(&self, name: &str) -> [Point; 5] {
-        find(&self.picture(), "rect", name)[0].extent().outline(8.0)
+        let picture = self.picture();
+        let units: f64 = attribute(&picture, "viewBox")
+            .split(' ')
+            .nth(2)
+            .unwrap()
+            .parse()
+            .unwrap();
+        let outline = find(&picture, "rect", name)[0].extent().outline(8.0);
+        outline.map(|corner| corner * (self.size.width / units))
     }
 
     pub(crate) fn circle(&mut self, name: &str) {

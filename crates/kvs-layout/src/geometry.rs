@@ -2,7 +2,9 @@
 
 use std::ops::Range;
 
-use kurbo::{Line, Point, Rect, Vec2};
+use kurbo::{Line, ParamCurveNearest, Point, Rect, Vec2};
+
+use crate::shortest;
 
 /// Iterates over the straight parts of a polyline.
 pub(crate) fn parts(points: &[Point]) -> impl Iterator<Item = Line> {
@@ -62,4 +64,9 @@ pub(crate) fn crossings(points: &[Point], other: &[Point]) -> Vec<Point> {
         found.extend(crossed.filter_map(|edge| part.crossing_point(edge)));
     }
     found
+}
+
+/// Returns how far a place is from the nearest point of a line with these corners.
+pub(crate) fn distance_to(points: &[Point], place: Point) -> f64 {
+    shortest(parts(points).map(|part| part.nearest(place, 0.0).distance_sq)).sqrt()
 }

@@ -80,7 +80,7 @@ impl Paragraph {
         let space = self.word(" ", style).width;
         let mut start = 0;
         for (end, opportunity) in linebreaks(&text) {
-            if opportunity == BreakOpportunity::Allowed && text[..end].ends_with(' ') && is_stub(&text[end..]) {
+            if opportunity == BreakOpportunity::Allowed && is_bad_break(&text[..end], &text[end..]) {
                 continue;
             }
             let part = &text[start..end];
@@ -116,16 +116,22 @@ impl Paragraph {
     /// Sets the paragraph in lines of at most this width. Only a single letter or shape can be wider.
     pub fn wrap(&self, width: f64, align: Align) -> Block {
         let mut lines: Vec<SetLine> = Vec::new();
-        for atom in &self.atoms {
-            let parts = self.broken_to_fit(atom, width);
-            // A word that has to break gets a whole line first.
-            let mut needs_line = parts.len() > 1;
-            for part in parts {
-                match lines.last_mut() {
-                    Some(line) if !needs_line && line.has_room_for(&part, width) => line.push(part),
-                    _ => lines.push(SetLine::new(part)),
+        for text in self.atoms.split_inclusive(|atom| atom.after == After::Gap) {
+            // A text that fits a line isn't torn apart to fill the one before.
+            let text_width = width_in_one_line(text);
+            let is_torn = |line: &SetLine| line.next() + text_width > width + TOLERANCE;
+            let mut needs_line = text_width <= width + TOLERANCE && lines.last().is_some_and(is_torn);
+            for atom in text {
+                let parts = self.broken_to_fit(atom, width);
+                // A word that has to break gets a whole line first.
+                needs_line |= parts.len() > 1;
+                for part in parts {
+                    match lines.last_mut() {
+                        Some(line) if !needs_line && line.has_room_for(&part, width) => line.push(part),
+                        _ => lines.push(SetLine::new(part)),
+                    }
+                    needs_line = false;
                 }
-                needs_line = false;
             }
         }
 
@@ -283,6 +289,19 @@ impl SetLine {
             self.atoms.push((x, atom));
         }
     }
+}
+
+fn width_in_one_line(text: &[Atom]) -> f64 {
+    let with_space = |atom: &Atom| match atom.after {
+        After::Space(space) => atom.width + space,
+        After::Letters | After::Gap | After::NewLine => atom.width,
+    };
+    text.iter().map(with_space).sum()
+}
+
+/// Whether the parts of a text on both sides of a space belong together, as those of an equation do.
+fn is_bad_break(before: &str, after: &str) -> bool {
+    before.ends_with(' ') && (before.ends_with(" = ") || after.starts_with("= ") || is_stub(after))
 }
 
 /// Whether the end of a text would look lost on a line of its own, as a unit or a short number does.

@@ -158,3 +158,35 @@ fn the_requests_of_two_people_never_end_in_the_same_place() {
         complaints
     });
 }
+
+#[test]
+fn a_request_and_its_reply_never_cross() {
+    assert_no_complaints(Sampler::small, |_, sheets| {
+        let mut complaints = Vec::new();
+        for sheet in sheets {
+            let arrows: Vec<&Line> = lines_of(sheet).filter(|line| line.kind == LineKind::Arrow).collect();
+            for (index, one) in arrows.iter().enumerate() {
+                let is_reply = |other: &&&Line| other.nodes[0] == one.nodes[1] && other.nodes[1] == one.nodes[0];
+                for other in arrows[..index].iter().filter(is_reply) {
+                    if one
+                        .points
+                        .windows(2)
+                        .any(|a| other.points.windows(2).any(|b| cross(a, b)))
+                    {
+                        complaints.push(format!("{:?} crosses {:?}", one.points, other.points));
+                    }
+                }
+            }
+        }
+        complaints
+    });
+}
+
+/// Whether each of two lines has its ends on both sides of the other.
+fn cross(one: &[Point], other: &[Point]) -> bool {
+    let parts = |line: &[Point], ends: &[Point]| {
+        let side = |end: Point| (line[1] - line[0]).cross(end - line[0]);
+        side(ends[0]) * side(ends[1]) < -1.0
+    };
+    parts(one, other) && parts(other, one)
+}

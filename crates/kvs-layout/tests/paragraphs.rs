@@ -29,6 +29,22 @@ fn a_unit_stays_with_its_number() {
 }
 
 #[test]
+fn an_equation_stays_on_one_line() {
+    assert_eq!(lines("card = 100, cash = 100", 110.0), ["card = 100,", "cash = 100"]);
+}
+
+#[test]
+fn a_text_that_fits_a_line_moves_there_as_a_whole() {
+    let paragraph = Paragraph::new(TypeScale::SMALLEST)
+        .words("no reply", Style::SMALL)
+        .words("outcome unknown", Style::SMALL);
+
+    let items = paragraph.wrap(120.0, Align::Start).at(Point::ORIGIN);
+
+    assert!(matches!(&items[..], [_, Item::Text(second)] if second.words == "outcome unknown"));
+}
+
+#[test]
 fn japanese_wraps_but_no_line_begins_with_a_full_stop() {
     assert_eq!(lines("投稿した。次へ", 4.0 * 13.0), ["投稿し", "た。次へ"]);
 }

@@ -26,6 +26,7 @@ impl Playthrough {
             is_locked: self.is_locked(),
             run: self.part,
             height_max: self.scene.stage_height_max(),
+            has_fixed_room: self.scene.header.has_workbench(),
             ..self.with_guidance(options, player)
         }
     }

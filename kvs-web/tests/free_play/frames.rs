@@ -51,7 +51,8 @@ fn point_in_card(picture: &Element) -> Option<Point> {
     let cards: Vec<_> = bodies.map(|card| card.extent().shrunk(1.0)).collect();
     let mut lines = find(picture, "path", "link wire");
     lines.extend(find(picture, "path", "trail"));
-    lines.retain(|line| !attribute(line.element, "class").contains("head"));
+    // The head of an arrow is drawn around the origin, and then moved.
+    lines.retain(|line| attribute(line.element, "transform").is_empty());
 
     let mut points = lines.iter().flat_map(|line| points_along(attribute(line.element, "d")));
     points.find(|at| cards.iter().any(|card| card.contains(*at)))

@@ -45,5 +45,5 @@ fn added_client_sends_a_put_with_the_enter_key() {
     page.press(key::ENTER);
 
     page.wait_for_text("[data-node=Carol]", "put figs");
-    page.wait_for_text("[data-node=Berlin]", "cart = figs");
+    page.wait_for_text("[data-node=Berlin]", "figs");
 }

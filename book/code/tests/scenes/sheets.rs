@@ -5,6 +5,7 @@ use kvs_draw::stage::{Places, Stage};
 use kvs_lesson::author::SimulatedReader;
 use kvs_lesson::playthrough::{PassageState, SceneAction};
 use kvs_lesson::scene::{CueEffect, Moments, Still, StillKind};
+use kvs_sim::Input;
 
 use super::{parse_scene, scenes, words_in};
 use crate::sweep::sweep;
@@ -33,10 +34,22 @@ fn watch(text: &str, look: &mut dyn FnMut(&SimulatedReader)) {
         let action = match reader.playthrough().state() {
             PassageState::End if !reader.playthrough().has_next() => return,
             PassageState::Asking => SceneAction::Answer(0),
-            PassageState::ReadersTurn if reader.playthrough().success().is_none() => SceneAction::ShowMe,
+            PassageState::ReadersTurn if reader.playthrough().success().is_none() => {
+                try_crashes(&mut reader, look);
+                SceneAction::ShowMe
+            }
             _ => SceneAction::Next,
         };
         reader.perform(action).unwrap();
+    }
+}
+
+/// Makes the crashes and restarts of the author's solution one by one, as a reader does, and calls `look` after each.
+fn try_crashes(reader: &mut SimulatedReader, look: &mut dyn FnMut(&SimulatedReader)) {
+    let moves = reader.playthrough().stage_options(&reader.player).authors_moves;
+    for input in moves.into_iter().filter(|input| matches!(input, Input::Crash(_) | Input::Restart(_))) {
+        reader.act(input).unwrap();
+        look(reader);
     }
 }
 

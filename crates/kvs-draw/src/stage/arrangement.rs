@@ -23,6 +23,9 @@ const PAGE_HEIGHT: f64 = 760.0;
 /// Type only grows while the stage stays this many units wide, and by at most this factor.
 const ZOOMED_WIDTH_MIN: f64 = 760.0;
 const ZOOM_MAX: f64 = 1.8;
+/// On a narrower stage, it still grows a little while each node has this many units of the width.
+const ZOOMED_NODE_WIDTH_MIN: f64 = 190.0;
+const SMALL_ZOOM_MAX: f64 = 1.25;
 /// Each wire of a stage on which a reader acts has room for a message like this one.
 const SPARE_LABEL: &str = "nothing";
 
@@ -167,9 +170,16 @@ impl Arranger<'_> {
     /// Returns a layout with larger type that still fits the room, and its zoom.
     fn enlarged(&self, attempt: &Attempt) -> Option<(ClusterLayout, f64)> {
         let StageRoom { width, height, .. } = self.room;
-        let most = (height / attempt.places.least_height())
-            .min(width / ZOOMED_WIDTH_MIN)
-            .min(ZOOM_MAX);
+        let width_per_node = width / attempt.cluster.nodes.len() as f64;
+        // The pictures on a page of paper should all have the same type.
+        let small_zoom_max = if self.view.options.is_still {
+            1.0
+        } else {
+            SMALL_ZOOM_MAX
+        };
+        let small_zoom = (width_per_node / ZOOMED_NODE_WIDTH_MIN).min(small_zoom_max);
+        let across = (width / ZOOMED_WIDTH_MIN).clamp(small_zoom, ZOOM_MAX);
+        let most = across.min(height / attempt.places.least_height());
         let mut zooms = [most, f64::midpoint(most, 1.0)].into_iter().filter(|zoom| *zoom > 1.05);
         zooms.find_map(|zoom| {
             let room = Room {

@@ -2,6 +2,7 @@
 
 use std::f64::consts::{FRAC_PI_2, TAU};
 
+use kvs_layout::cluster::corner_of;
 use kvs_layout::{Hue, Icon, Item, Panel, PanelKind, Rect, Sign};
 use kvs_player::statements::Highlight;
 use kvs_player::{Followed, queue_length};
@@ -9,6 +10,7 @@ use kvs_process::process::NodeId;
 
 use super::clock::Clock;
 use super::frame::Frame;
+use super::labels::Labels;
 use super::servers::description::QUEUE_LENGTH_MIN;
 use super::shapes::{HANDLE_HIT_MARGIN, TabStop, button, circle, group, hit_rect, line, path, path_dot, polyline};
 use super::style::{Class, Styled};
@@ -22,10 +24,8 @@ use crate::sheet::fill_panel;
 const BUTTON_HIT_MARGIN: f64 = 2.0;
 /// The distance between the dots that stand for queued requests.
 const QUEUE_SPACING: f64 = 9.0;
-/// The measures of a power button on the corner of a card.
-const POWER_SIDE: f64 = 17.0;
+/// The room around the icon of a power button on the corner of a card.
 const POWER_PADDING: f64 = 2.5;
-const POWER_INSET: f64 = 4.0;
 /// On a narrower card, a finger that aims at the data would hit that button. The server's menu stands in for it.
 const POWER_CARD_WIDTH_MIN: f64 = 75.0;
 const TIMER_RADIUS: f64 = 5.5;
@@ -40,7 +40,7 @@ pub(super) struct CardLayers {
     pub(super) requests: Vec<Element>,
 }
 
-pub(super) fn draw(frame: &Frame<'_>, mut cards: Vec<Panel>) -> CardLayers {
+pub(super) fn draw(frame: &Frame<'_>, mut cards: Vec<Panel>, labels: &mut Labels<'_>) -> CardLayers {
     let node_of = |card: &Panel| frame.layout.roster.nodes()[card.nodes[0]];
     cards.sort_by_key(node_of);
     let mut layers = CardLayers::default();
@@ -52,10 +52,10 @@ pub(super) fn draw(frame: &Frame<'_>, mut cards: Vec<Panel>) -> CardLayers {
         // A button mustn't be inside another one.
         let controls = take_controls(&mut card);
         let has_handle = controls.iter().any(|control| control.kind == PanelKind::Handle);
-        let body = card.area.into();
+        let body = card.area;
         layers.nodes.push(drawing.card(card));
         if !has_handle {
-            layers.nodes.extend(drawing.corner_power_button(body));
+            layers.nodes.extend(drawing.corner_power_button(body, labels));
         }
         let mut requests = frame.view.options.buttons_of(drawing.id).map(|(index, _)| index);
         for control in controls {
@@ -153,12 +153,13 @@ impl CardDrawing<'_> {
     }
 
     /// Draws the power button of a server whose title has no room for one.
-    fn corner_power_button(&self, body: Area) -> Option<Element> {
+    fn corner_power_button(&self, body: Rect, labels: &mut Labels<'_>) -> Option<Element> {
         let view = self.frame.view;
         if view.options.is_locked || !view.config.is_server(self.id) || body.width() < POWER_CARD_WIDTH_MIN {
             return None;
         }
-        let area = Rect::from_center_size((body.right - POWER_INSET, body.top), (POWER_SIDE, POWER_SIDE));
+        let area = corner_of(body);
+        labels.reserve(area.into());
         let sign = Sign {
             icon: Icon::Power,
             area: area.inset(-POWER_PADDING),

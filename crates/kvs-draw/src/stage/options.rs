@@ -49,6 +49,8 @@ pub struct StageOptions {
     pub run: usize,
     /// The height in pixels beyond which the stage leaves out detail, if that isn't the height of its room.
     pub height_max: Option<u16>,
+    /// Whether the frame around a scene's stage can't grow with it.
+    pub has_fixed_room: bool,
     /// Whether the picture is for paper. Its messages then rest in their places, and idle clients are left out.
     pub is_still: bool,
     /// The fields that a scene never changes. A card leaves them out, unless the author has chosen its fields.
@@ -112,9 +114,9 @@ impl StageOptions {
         }
     }
 
-    /// Whether the stage would rather outgrow its room than give up much detail. In a room of a fixed size, it can't.
+    /// Whether the stage would rather outgrow its room than give up much detail.
     pub(super) fn prefers_detail(&self) -> bool {
-        self.is_scene && (self.is_still || self.height_max.is_some())
+        self.is_scene && !self.has_fixed_room
     }
 
     pub(super) fn is_main_key(&self, key: &Key) -> bool {
@@ -134,6 +136,7 @@ impl StageOptions {
         Self {
             authors_moves: Vec::new(),
             height_max: None,
+            has_fixed_room: false,
             is_locked: true,
             is_still: true,
             ..self.without_buttons()

@@ -162,7 +162,7 @@ fn draw_layers(frame: &Frame<'_>, sheet: Sheet, preview: &Preview) -> Element {
     } else {
         dots::draw(frame, &mut labels)
     };
-    let cards = cards::draw(frame, sheet.cards);
+    let cards = cards::draw(frame, sheet.cards, &mut labels);
     nodes.extend(cards.nodes);
     let mut actions = cards.requests;
     actions.extend(timeouts::draw(frame, &mut labels));

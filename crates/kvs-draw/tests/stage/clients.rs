@@ -14,6 +14,22 @@ fn cards_mark_a_saved_write_as_good_and_a_stale_read_as_bad() {
 }
 
 #[test]
+fn a_read_is_out_of_date_even_if_the_store_allows_that() {
+    let stage = stage_after(
+        "
+        zoo replicated replicas=2 values=lww
+        C1: put x=1 -> R1 expect ok
+        settle
+        cut R1 | R2
+        C1: put x=2 -> R1 expect ok
+        C2: get x -> R2 expect 1
+        ",
+    );
+
+    assert_eq!(card(&stage, "C2"), "C2 read x gets 1 out of date");
+}
+
+#[test]
 fn each_client_offers_to_write_the_next_value_or_to_read() {
     let stage = stage_after_a_stale_read();
 
@@ -43,7 +59,7 @@ fn card_of_c2_after(reads: &str) -> String {
 fn a_read_that_goes_back_in_time_recalls_the_previous_one() {
     let card = card_of_c2_after("C2: get x -> R1 expect 2\nC2: get x -> R3 expect 1");
 
-    assert_eq!(card, "C2 read x gets 1 after 2");
+    assert_eq!(card, "C2 read x gets 1 had seen 2");
 }
 
 #[test]

@@ -63,19 +63,21 @@ impl Way {
         }
     }
 
-    /// Moves the way aside, for another in the opposite direction: downward on the left, and rightward above.
-    /// It still begins and ends at the edges of its two `cards`.
-    pub(super) fn keep_to_lane(&mut self, cards: [Rect; 2]) {
+    /// Moves the way aside, for another in the opposite direction. It keeps to one side all along, so the two never
+    /// cross. At the end where their pills rest, downward is on the left, and rightward is above.
+    /// The way still begins and ends at the edges of its two `cards`.
+    pub(super) fn keep_to_lane(&mut self, cards: [Rect; 2], rests_at_start: bool) {
         let directions: Vec<Vec2> = parts(&self.points).map(|part| direction(part.p0, part.p1)).collect();
+        let at_rest = if rests_at_start {
+            directions.first()
+        } else {
+            directions.last()
+        };
+        let is_level = at_rest.is_some_and(|way| way.y.abs() < 0.01);
+        let aside = if is_level { -LANE } else { LANE };
         for (index, way) in directions.into_iter().enumerate() {
-            let is_slanted = way.x.abs().min(way.y.abs()) > 0.01;
-            let aside = if is_slanted {
-                way.turn_90()
-            } else {
-                -Vec2::new(way.y, way.x)
-            };
             for point in &mut self.points[index..=index + 1] {
-                *point += LANE * aside;
+                *point += aside * way.turn_90();
             }
         }
         self.leave(cards[0]);

@@ -18,6 +18,9 @@ const BUTTON_GAP: f64 = 5.0;
 const BUTTON_ROW_WIDTH_MAX: f64 = 165.0;
 /// How far a handle reaches into the padding of its card.
 const HANDLE_OVERHANG: f64 = 4.0;
+/// The measures of a button on the corner of a card.
+const CORNER_SIDE: f64 = 17.0;
+const CORNER_INSET: f64 = 4.0;
 /// How much of a note covers the edge of its card.
 const NOTE_TUCK: f64 = 5.0;
 /// A narrower card has the compact type scale.
@@ -202,15 +205,14 @@ impl CardShape {
         };
         let small = typesetter.handle(&icon, &[self.node]);
         let labeled = typesetter.handle(button, &[self.node]);
-        let least_width = small.size.width;
-        let handle = if typesetter.title_width + labeled.size.width <= room {
-            labeled
-        } else {
-            small
+        let Some(handle) = [labeled, small]
+            .into_iter()
+            .find(|handle| typesetter.title_width + handle.size.width <= room)
+        else {
+            return typesetter.row(&card.title, room);
         };
 
         let mut title = typesetter.row(&card.title, room - handle.size.width);
-        title.least_width += least_width;
         title.size.width += handle.size.width;
         title.size.height = title.size.height.max(handle.size.height - HANDLE_OVERHANG);
         let right = if room.is_finite() { room } else { title.size.width };
@@ -218,6 +220,11 @@ impl CardShape {
         title.items.extend(handle.at(corner));
         title
     }
+}
+
+/// Returns the place on a server's corner that stays free for a small button, since its title may lack room for one.
+pub fn corner_of(card: Rect) -> Rect {
+    Rect::from_center_size((card.x1 - CORNER_INSET, card.y0), (CORNER_SIDE, CORNER_SIDE))
 }
 
 /// Returns the room between the outline of a card and its content.

@@ -49,7 +49,8 @@ pub struct Moment {
 pub struct Card {
     /// The name, with its icons.
     pub title: Row,
-    /// The button in the top right corner. On a narrow card, its icon stands for its label.
+    /// The button in the top right corner. On a narrow card, its icon stands for its label. If even that would make the
+    /// title wrap, the card leaves the button to the caller.
     pub handle: Option<Button>,
     /// The parts below the title. Each keeps its place, and is as high as the most that it holds at any moment.
     pub slots: Vec<Vec<Row>>,

@@ -32,6 +32,7 @@ mod typesetters;
 mod walls;
 mod wiring;
 
+pub use self::card::corner_of;
 pub use self::content::{Button, Card, Chip, Cluster, LinkButton, Message, MessageState, Moment, NodeKind, Piece, Row};
 pub use self::layout::{Arrangement, ClusterLayout, Room};
 pub use self::walls::{Crossing, DrawnWall, Walls};

@@ -3,6 +3,7 @@
 use kurbo::{Point, Rect, Size};
 
 use super::arrows::{LANE, Way, bar_at_door};
+use super::card::corner_of;
 use super::content::{Message, MessageState, Moment, is_same_link};
 use super::layout::{ClusterLayout, footer};
 use super::links::Link;
@@ -137,7 +138,7 @@ impl Picture<'_> {
             let mut messages = self.moment.messages.iter();
             let has_arrow = messages.any(|message| is_same_link(link.nodes, [message.from, message.to]));
             let is_cut = self.moment.is_cut(link.nodes);
-            if is_cut || !has_arrow || !self.is_own(link) {
+            if (is_cut || !has_arrow || !self.is_own(link)) && !self.is_walled_in_lane(link) {
                 lines.push(Line {
                     kind: if is_cut { LineKind::CutWire } else { LineKind::Wire },
                     points: link.points.clone(),
@@ -149,6 +150,16 @@ impl Picture<'_> {
         }
         lines.sort_by_key(|line| line.kind == LineKind::Wire);
         lines
+    }
+
+    /// Whether a wall cuts a person's link in a shared lane. Its dotted line would seem to cut the server off.
+    fn is_walled_in_lane(&self, link: &Link<'_>) -> bool {
+        let has_person = link
+            .nodes
+            .iter()
+            .any(|node| self.layout.seating.cards[*node].is_person());
+        let is_wall = |crossing: &Crossing| crossing.has_wall && is_same_link(crossing.link, link.nodes);
+        self.layout.shares_lanes() && has_person && self.walls.crossings.iter().any(is_wall)
     }
 
     fn is_own(&self, link: &Link<'_>) -> bool {
@@ -178,8 +189,12 @@ impl Picture<'_> {
         let has_opposite = others.any(|other| other.from == message.to && other.to == message.from);
         if !crossings.is_empty() && matches!(message.state, MessageState::Flying | MessageState::Lost) {
             way.stop_at(&crossings);
-        } else if has_opposite && self.link(nodes).is_some_and(|link| self.is_own(link)) {
-            way.keep_to_lane(nodes.map(|node| self.layout.area_of(node)));
+        } else if has_opposite && let Some(link) = self.link(nodes).filter(|link| self.is_own(link)) {
+            let ClusterLayout { seating, wiring, .. } = self.layout;
+            let host = link
+                .wire
+                .map_or(link.nodes[0], |wire| rests::host_of(wire, seating, wiring));
+            way.keep_to_lane(nodes.map(|node| self.layout.area_of(node)), host == message.from);
         }
         way.into_arrow(message)
     }
@@ -244,7 +259,12 @@ impl Picture<'_> {
                 Item::Sign(_) | Item::Text(_) => !item.area().overlaps(area),
             };
             let mut outlines = self.walls.outlines.iter();
-            !tip.overlaps(area) && items.iter().all(is_clear) && outlines.all(|outline| !touches(outline, area))
+            let servers = self.layout.seating.solid_cards().filter(|card| !card.is_person());
+            let mut corners = servers.map(|card| corner_of(card.area));
+            !tip.overlaps(area)
+                && corners.all(|corner| !corner.overlaps(area))
+                && items.iter().all(is_clear)
+                && outlines.all(|outline| !touches(outline, area))
         };
         let middle = self.find_place(&arrow.points, pill.size, &is_free)?;
         Some(pill.around(middle))

@@ -155,6 +155,11 @@ fn stacked(pills: Vec<Block>) -> Vec<(Block, Point)> {
     placed
 }
 
+/// Returns the node at whose door the pills of a wire rest, if both directions share their place.
+pub(super) fn host_of(wire: &Wire, seating: &Seating, wiring: &Wiring) -> usize {
+    wiring.ports[port_of(wire, wire.nodes[0], false, seating, wiring)].node
+}
+
 /// Returns the node that a message is nearest to.
 fn door_of(message: &Message) -> usize {
     match message.state {

@@ -13,7 +13,7 @@ use super::layout::ClusterLayout;
 use super::links::Link;
 use super::seating::SeatedCard;
 use super::wiring::Course;
-use crate::geometry::{crossings, length, parts, walk};
+use crate::geometry::{crossings, distance_to, length, parts, walk};
 use crate::{Hue, Line, LineKind, longest, shortest};
 
 /// The least distance between a wall and what runs or stands beside it.
@@ -122,7 +122,7 @@ impl ClusterLayout {
             .extend(chosen.into_iter().flat_map(|wall| wall.crossings));
         walls.crossings.extend(open.into_iter().map(|link| Crossing {
             link: link.nodes,
-            at: self.place_of_cross(link),
+            at: self.place_of_cross(link, &walls.lines),
             has_wall: false,
             has_cross: true,
         }));
@@ -136,9 +136,16 @@ impl ClusterLayout {
         let mut candidates: Vec<Stretch> = fences
             .flat_map(|fence| fence.stretches(open, &obstacles, self.stage().size()))
             .collect();
-        let mut chosen = Vec::new();
+        let mut chosen: Vec<Stretch> = Vec::new();
         loop {
-            let gain = |index: &usize| open.iter().filter(|link| candidates[*index].crosses(link)).count();
+            // A link without a wire may pass many cards. A wall of its own would seem to part two of those.
+            let counts = |link: &&&Link<'_>| link.wire.is_some() || chosen.is_empty();
+            let gain = |index: &usize| {
+                open.iter()
+                    .filter(counts)
+                    .filter(|link| candidates[*index].crosses(link))
+                    .count()
+            };
             let Some(best) = (0..candidates.len())
                 .rev()
                 .max_by_key(gain)
@@ -192,9 +199,16 @@ impl ClusterLayout {
     }
 
     /// A wire has its cross at its lower door, which it shares with no other. So has a link in a shared lane.
-    fn place_of_cross(&self, link: &Link<'_>) -> Point {
+    /// Any other has it where it comes nearest to one of the `walls`.
+    fn place_of_cross(&self, link: &Link<'_>, walls: &[Line]) -> Point {
         if link.wire.is_none() && !self.shares_lanes() {
-            return walk(&link.points, CROSS_POSITION * length(&link.points)).0;
+            let length = length(&link.points);
+            let steps = (1..).map(|step| f64::from(step) * DOOR_CROSS_DISTANCE);
+            let distances = steps.take_while(|distance| *distance < length - DOOR_CROSS_DISTANCE);
+            let usual = walk(&link.points, CROSS_POSITION * length).0;
+            let places = distances.map(|distance| walk(&link.points, distance).0);
+            let gap = |place: &Point| shortest(walls.iter().map(|wall| distance_to(&wall.points, *place)));
+            return places.fold(usual, |best, place| if gap(&place) < gap(&best) { place } else { best });
         }
         let card = &self.seating.cards[link.nodes[1]];
         let (door, outward) = walk(&link.points_from(link.nodes[1]), 0.0);

@@ -18,7 +18,7 @@ use kvs_player::{Followed, RoutedMessage};
 use kvs_sim::world::MessageStatus;
 
 use self::pill::PillShape;
-use self::sprite::{CROSS_RADIUS, Look, SIZE_MIN, Sprite, State};
+use self::sprite::{CROSS_RADIUS, Look, Sprite, State};
 use self::traffic::DETAILED_MAX;
 use super::frame::Frame;
 use super::labels::Labels;
@@ -67,7 +67,7 @@ pub(super) fn draw(frame: &Frame<'_>, obstacles: Option<&Labels<'_>>) -> Message
     }
 
     if frame.view.is_at_stop() {
-        sprites.retain(|sprite| !matches!(sprite.look, Look::Routine) && !sprite.has_left_trace(frame));
+        sprites.retain(|sprite| !sprite.is_housekeeping(frame) && !sprite.has_left_trace(frame));
     }
     if let Some(obstacles) = obstacles {
         sprites.iter_mut().for_each(|sprite| sprite.come_to_rest(obstacles));
@@ -81,7 +81,7 @@ pub(super) fn draw(frame: &Frame<'_>, obstacles: Option<&Labels<'_>>) -> Message
 
     for sprite in &sprites {
         match &sprite.look {
-            Look::Pill(pill, size) => layers.add_pill(frame, sprite, pill, *size),
+            Look::Pill(pill, opacity) => layers.add_pill(frame, sprite, pill, *opacity),
             Look::Dot | Look::Routine => layers.add_dot(frame, sprite),
         }
     }
@@ -89,7 +89,7 @@ pub(super) fn draw(frame: &Frame<'_>, obstacles: Option<&Labels<'_>>) -> Message
 }
 
 impl MessageLayers {
-    fn add_pill(&mut self, frame: &Frame<'_>, sprite: &Sprite<'_>, pill: &PillShape, size: f64) {
+    fn add_pill(&mut self, frame: &Frame<'_>, sprite: &Sprite<'_>, pill: &PillShape, opacity: f64) {
         let Sprite { route, distance, .. } = sprite;
         let key = sprite.routed.id.0;
         let reached = match sprite.state {
@@ -114,14 +114,14 @@ impl MessageLayers {
         }
         self.below_cards.push(trail);
 
-        if size >= SIZE_MIN {
+        if opacity > 0.0 {
             let is_under_wall = underpass.is_some_and(|part| part.contains(distance));
             let message = group(Class::Message, route.at(*distance))
                 .class_if(is_under_wall, Class::Under)
                 .hue(pill.hue);
             let mut shape = pill.draw();
-            if size < 1.0 {
-                shape = shape.with("transform", format!("scale({size:.2})"));
+            if opacity < 1.0 {
+                shape = shape.with("opacity", format!("{opacity:.2}"));
             }
             let message = message.child(hit_rect(pill.area(), HIT_MARGIN)).child(shape);
             self.above_cards.push(clickable(frame, sprite, message));

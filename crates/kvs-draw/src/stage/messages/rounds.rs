@@ -4,15 +4,18 @@ use kvs_explain::rounds::{FlightKind, pill_of};
 use kvs_player::{FlightPhase, Followed, RoutedMessage, ShownFlight, VANISHING_MS};
 
 use super::pill::PillShape;
-use super::sprite::{CROSS_RADIUS, Look, SIZE_MIN, Sprite, State, is_hidden, place_of_loss};
+use super::sprite::{CROSS_RADIUS, Look, Sprite, State, is_hidden, place_of_loss};
 use crate::geometry::Area;
 use crate::stage::frame::Frame;
 use crate::stage::route::Route;
 
 /// The share of its flight in which a pill speeds up, and again in which it slows down.
 const EASING_SHARE: f64 = 0.2;
-/// The share of its flight in which a pill grows to its full size.
-const GROWTH_SHARE: f64 = 0.25;
+/// The opacity with which a pill sets off, and the share of its flight in which it becomes opaque.
+const FIRST_OPACITY: f64 = 0.6;
+const APPEARING_SHARE: f64 = 0.2;
+/// A pill that vanishes is gone after this share of the way to its receiver, so that it covers no card.
+const FADING_SHARE: f64 = 0.28;
 /// The distance from its receiver at which a dot waits for its turn.
 const DOORSTEP: f64 = 6.0;
 /// The room for the head of an arrow, between a pill and its receiver.
@@ -154,15 +157,16 @@ impl<'a> Traveler<'a> {
         let (distance, look, state) = match self.shown.phase {
             FlightPhase::Minor => (progress * self.loss.unwrap_or(length - DOORSTEP), Look::Dot, flying),
             FlightPhase::Flying => {
-                let size = SIZE_MIN + (1.0 - SIZE_MIN) * (progress / GROWTH_SHARE).min(1.0);
-                (self.place, Look::Pill(self.pill.clone(), size), flying)
+                let opacity = FIRST_OPACITY + (1.0 - FIRST_OPACITY) * (progress / APPEARING_SHARE).min(1.0);
+                (self.place, Look::Pill(self.pill.clone(), opacity), flying)
             }
             FlightPhase::Ended(ms) => {
                 let yielded = if self.covers_its_cross() { 1.0 } else { yielded };
                 let gone = (ms / VANISHING_MS).min(yielded).min(1.0);
                 let distance = self.stop + gone * (self.loss.unwrap_or(length) - self.stop);
                 let state = self.loss.map_or(State::Arrived, State::Lost);
-                (distance, Look::Pill(self.pill.clone(), 1.0 - gone), state)
+                let opacity = (1.0 - gone / FADING_SHARE).max(0.0);
+                (distance, Look::Pill(self.pill.clone(), opacity), state)
             }
         };
         Sprite {

@@ -12,8 +12,8 @@ use crate::stage::labels::Labels;
 use crate::stage::route::Route;
 
 pub(super) const CROSS_RADIUS: f64 = 10.0;
-/// A pill that has less than this share of its size isn't drawn, because its text would be too small to read.
-pub(super) const SIZE_MIN: f64 = 0.72;
+/// A pill has faded away when another covers this much of it, which is only its padding.
+const COVERED_MAX: f64 = 10.0;
 /// The distance between two places on a route at which a pill is tried.
 pub(super) const SEARCH_STEP: f64 = 4.0;
 
@@ -28,6 +28,15 @@ pub(super) struct Sprite<'a> {
 }
 
 impl Sprite<'_> {
+    /// Whether the message is routine, or a periodic one without a value that passes by between two rounds.
+    pub(super) fn is_housekeeping(&self, frame: &Frame<'_>) -> bool {
+        let Frame { view, .. } = frame;
+        let message = self.routed.message;
+        let passes_by = matches!(self.state, State::InTransit(MessageStatus::Traveling(_))) && !view.is_in_round();
+        let is_empty = || message.is_periodic() && view.recent_writes.write_in(message).is_none();
+        matches!(self.look, Look::Routine) || (passes_by && is_empty())
+    }
+
     /// Whether the message is lost, and the picture already has the trace of such a loss on its way.
     pub(super) fn has_left_trace(&self, frame: &Frame<'_>) -> bool {
         let way = frame.layout.roster.pair_of(self.routed.from, self.routed.to);
@@ -35,14 +44,16 @@ impl Sprite<'_> {
         matches!(self.state, State::Lost(_)) && frame.moment.messages.iter().any(is_own)
     }
 
-    /// Gives a pill its full size, and moves it to the nearest place on its route where it covers nothing. If
+    /// Makes a pill opaque, and moves it to the nearest place on its route where it covers nothing. If
     /// there is none, a message that may stay for long becomes a dot.
     pub(super) fn come_to_rest(&mut self, obstacles: &Labels<'_>) {
-        let Look::Pill(pill, size) = &mut self.look else { return };
-        if *size < SIZE_MIN {
+        let Look::Pill(pill, opacity) = &mut self.look else {
+            return;
+        };
+        if *opacity == 0.0 {
             return;
         }
-        *size = 1.0;
+        *opacity = 1.0;
         let end = if let State::Lost(place) = self.state {
             place
         } else {
@@ -61,24 +72,24 @@ impl Sprite<'_> {
         }
     }
 
-    /// Shrinks a pill until it is clear of a `later` one. So the copies of a broadcast grow out of each other where
-    /// their routes part, and no text is printed over another. A message that may stay where it is for long becomes a
-    /// dot instead of vanishing. In a picture that `stands_still`, a pill has its full size or none.
+    /// Fades a pill that a `later` one covers. So the copies of a broadcast come out of each other where their routes
+    /// part, and no text is printed over another. A message that may stay where it is for long becomes a dot instead of
+    /// vanishing. In a picture that `stands_still`, a pill is opaque or absent.
     pub(super) fn make_room_for(&mut self, later: &Self, stands_still: bool) {
-        if let Look::Pill(pill, size) = &mut self.look
-            && let Look::Pill(other, other_size) = &later.look
-            && *other_size >= SIZE_MIN
+        if let Look::Pill(pill, opacity) = &mut self.look
+            && let Look::Pill(other, other_opacity) = &later.look
+            && *other_opacity > 0.0
         {
             let offset = later.route.at(later.distance) - self.route.at(self.distance);
-            let free_width = 2.0 * offset.x.abs() - other_size * other.area().width();
-            let free_height = 2.0 * offset.y.abs() - other_size * other.area().height();
-            let fitting = (free_width / pill.area().width()).max(free_height / pill.area().height());
-            *size = if stands_still && fitting < 1.0 {
+            let across = f64::midpoint(pill.area().width(), other.area().width()) - offset.x.abs();
+            let down = f64::midpoint(pill.area().height(), other.area().height()) - offset.y.abs();
+            let covered = across.min(down);
+            *opacity = if stands_still && covered > 0.0 {
                 0.0
             } else {
-                fitting.clamp(0.0, *size)
+                (1.0 - covered / COVERED_MAX).clamp(0.0, *opacity)
             };
-            if *size < SIZE_MIN && matches!(self.state, State::InTransit(_)) {
+            if *opacity == 0.0 && matches!(self.state, State::InTransit(_)) {
                 self.look = Look::Dot;
             }
         }
@@ -91,7 +102,7 @@ pub(super) enum Look {
     Routine,
     /// A dot, because the reader is looking at other messages, or they leave no room.
     Dot,
-    /// A pill with a trail behind it. The number is its size, which is less than 1 while it appears or vanishes.
+    /// A pill with a trail behind it. The number is its opacity, which is less than 1 while it appears or vanishes.
     Pill(PillShape, f64),
 }
 

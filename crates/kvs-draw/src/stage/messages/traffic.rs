@@ -150,9 +150,9 @@ impl<'a> Traveler<'a> {
             (None, _) => State::Doomed,
         };
         if let State::Lost(place) = state
-            && let Look::Pill(_, size) = &mut look
+            && let Look::Pill(_, opacity) = &mut look
         {
-            *size = 0.0;
+            *opacity = 0.0;
             distance = place;
         }
         Some(Sprite {

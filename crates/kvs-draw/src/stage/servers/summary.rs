@@ -20,7 +20,7 @@ use crate::vocabulary::plain;
 /// The most moved keys that are named, if they can't have a line each.
 const NAMED_MOVES_MAX: usize = 6;
 /// This many servers show their data even on the smallest cards.
-const SERVERS_WITH_DATA_MAX: usize = 12;
+const SERVERS_WITH_DATA_MAX: usize = 10;
 
 /// The keys of a card, before they get their slots.
 #[derive(Clone, Default, PartialEq)]

@@ -37,21 +37,26 @@ pub(in crate::stage) fn forecast(view: &ClusterView<'_>, roster: &Roster, detail
         is_locked: view.options.is_still,
         ..view.options.clone()
     };
-    for (index, run) in story.runs.iter().enumerate() {
-        options.run = index;
-        visit(run, !options.is_still, &mut |player| {
-            let view = ClusterView::new(player, &options);
-            if Roster::new(&view) == *roster {
-                snapshots.push(Snapshot::take(&view, roster, detail));
-            }
-        });
-    }
-    snapshots.dedup();
     let has_traffic = |run: &StoryRun| {
         run.recording()
             .is_some_and(|recording| recording.has_traffic(Time::MAX))
     };
     let is_loaded = !options.is_still && story.runs.iter().any(has_traffic);
+    let may_crash = !is_loaded && ClusterView::new(view.player, &options).offers_crashes();
+    for (index, run) in story.runs.iter().enumerate() {
+        options.run = index;
+        let mut look = |player: &Player| {
+            let view = ClusterView::new(player, &options);
+            if Roster::new(&view) == *roster {
+                snapshots.push(Snapshot::take(&view, roster, detail));
+            }
+        };
+        if may_crash {
+            visit_crashes(run, &mut look);
+        }
+        visit(run, !options.is_still, &mut look);
+    }
+    snapshots.dedup();
     if is_loaded {
         snapshots.extend(snapshots.last().cloned().map(|last| with_queues(last, view)));
     }
@@ -130,6 +135,19 @@ fn visit(run: &StoryRun, moves: bool, look: &mut dyn FnMut(&Player)) {
             return;
         }
         previous = end;
+    }
+}
+
+/// Crashes all servers at each stop of a run, and calls `look`. A reader may crash others than the author does.
+fn visit_crashes(run: &StoryRun, look: &mut dyn FnMut(&Player)) {
+    let mut player = None;
+    for (stop, recording) in &run.stops {
+        let world = go_to(&mut player, recording, *stop).world();
+        let mut crashes = recording.clone();
+        for server in recording.config.server_ids().filter(|server| world.is_up(*server)) {
+            crashes.record((*stop).into(), Input::Crash(server));
+        }
+        look(go_to(&mut player, &crashes, *stop));
     }
 }
 

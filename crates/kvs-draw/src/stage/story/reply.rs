@@ -17,8 +17,6 @@ use crate::vocabulary::{plain, values_words};
 
 /// How many operations are searched for a person's previous one.
 const OPERATIONS_MAX: usize = 5_000;
-/// The most characters of a remark that stays on one line.
-const UNBROKEN_MAX: usize = 12;
 
 #[derive(Default)]
 pub(super) struct Reply {
@@ -91,14 +89,7 @@ impl Reply {
         if let Some((remark, hue)) = self.remark
             && !is_tight
         {
-            // A short remark moves to the next line as a whole.
-            let is_short = remark.chars().count() <= UNBROKEN_MAX;
-            let words = if is_short {
-                remark.replace(' ', "\u{a0}")
-            } else {
-                remark
-            };
-            row.push(Piece::Words(words, Style::LABEL.in_hue(hue)));
+            row.push(Piece::Words(remark, Style::LABEL.in_hue(hue)));
         }
         row
     }
@@ -141,6 +132,9 @@ impl Reply {
         }
         // A single server would never give several values, but a store that keeps them does so on purpose.
         match values {
+            [_] if !is_wrong && is_plain_read(view, response) && is_out_of_date(view, read, values) => {
+                return gets(&words, BAD_HUE).with_remark("out of date", BAD_HUE);
+            }
             [only] if !is_wrong => return gets(&words, view.strong_hue_of_value(key, only)),
             _ if !is_wrong || values.len() > 1 => return gets(&words, Hue::None),
             _ => {}
@@ -149,7 +143,7 @@ impl Reply {
         // If a read goes back in time, the difference is the point.
         let wrong = gets(&words, BAD_HUE);
         match earlier_answer(view, number, read).filter(|earlier| *earlier != values) {
-            Some(earlier) => wrong.with_remark(&format!("after {}", values_words(earlier)), BAD_HUE),
+            Some(earlier) => wrong.with_remark(&format!("had seen {}", values_words(earlier)), BAD_HUE),
             None if is_out_of_date(view, read, values) => wrong.with_remark("out of date", BAD_HUE),
             None => wrong,
         }
@@ -195,6 +189,11 @@ fn earlier_answer<'a>(view: &ClusterView<'a>, number: usize, read: &Operation) -
         Outcome::Ok(response) if previous.op() == read.op() => response.values().filter(|values| !values.is_empty()),
         _ => None,
     }
+}
+
+/// Whether a read asks for the latest value, and not for a version or a snapshot. Under traffic, nobody follows a key.
+fn is_plain_read(view: &ClusterView<'_>, response: &KVSResponse) -> bool {
+    !matches!(response, KVSResponse::GetAt(_)) && !view.config.clients_run_transactions() && !view.has_traffic()
 }
 
 /// Whether a read has found a value that another had replaced, with a confirmation, before the read began.

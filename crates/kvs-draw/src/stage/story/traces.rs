@@ -12,14 +12,14 @@ use std::iter::successors;
 
 use kvs_explain::rounds::pill_of;
 use kvs_layout::cluster::MessageState;
-use kvs_player::FlightPhase;
+use kvs_player::{FlightPhase, ShownFlight};
 use kvs_process::message::Tone;
 use kvs_process::model::{Outcome, Write};
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::LossReason;
 use kvs_process::time::Time;
-use kvs_sim::Operation;
 use kvs_sim::check::AnomalyKind;
+use kvs_sim::{Operation, TraceEntry};
 
 use super::person::shown_request;
 use super::reply::anomaly_of;
@@ -45,27 +45,40 @@ pub(super) struct Trace {
 
 pub(super) fn select(view: &ClusterView<'_>) -> Vec<Trace> {
     // A reader who is the network has all messages in front of her.
-    if view.has_traffic() || (view.player.sim().is_by_hand() && !view.options.is_still) {
+    let is_by_hand = view.player.sim().is_by_hand() && !view.options.is_still;
+    if is_by_hand || (view.has_traffic() && !view.is_at_stop()) {
         return Vec::new();
     }
     let shown = view.people.iter().filter_map(|person| shown_request(view, *person));
     let mut requests: Vec<&(usize, Operation)> = shown.collect();
     requests.sort_by_key(|(number, _)| Reverse(*number));
-    if requests.is_empty() {
+    let Some((_, newest)) = requests.first().copied() else {
         return Vec::new();
+    };
+    let mut trips = trips::read(searched_entries(view, newest));
+    if view.config.clients_run_transactions() {
+        for (_, operation) in &requests {
+            trips::attribute_to(operation, &mut trips);
+        }
     }
-    let trace = view.player.trace();
     let selector = Selector {
         view,
         start: view.options.story_run().map_or(Time::ZERO, StoryRun::start),
         requests,
-        trips: trips::read(&trace[trace.len().saturating_sub(ENTRIES_MAX)..]),
+        trips,
     };
+
+    if view.has_traffic() {
+        // Among so many requests, only the way of this one tells anything.
+        let mut chain = selector.chain_of(newest);
+        chain.retain(|trip| selector.is_visible(trip));
+        return chain.into_iter().map(|trip| selector.trace_of(trip, &[])).collect();
+    }
 
     let changes = selector.changes();
     let mut candidates = selector.on_their_way();
     candidates.extend(selector.lost());
-    selector.add_chains(&mut candidates);
+    selector.add_chains(&mut candidates, &changes);
     candidates.extend(&changes);
     let mut chosen: Vec<&Trip<'_>> = Vec::new();
     for trip in candidates {
@@ -85,14 +98,27 @@ pub(super) fn select(view: &ClusterView<'_>) -> Vec<Trace> {
         .collect()
 }
 
+/// Returns the latest entries of the trace. Traffic soon buries the `newest` request, so then they begin with its call.
+fn searched_entries<'a>(view: &ClusterView<'a>, newest: &Operation) -> &'a [TraceEntry] {
+    let trace = view.player.trace();
+    let first = if view.has_traffic() {
+        trace.partition_point(|entry| entry.time < newest.called)
+    } else {
+        trace.len().saturating_sub(ENTRIES_MAX)
+    };
+    &trace[first..trace.len().min(first + ENTRIES_MAX)]
+}
+
 /// Returns the links on which a pill moves. Their traces give way to it.
 fn busy_links(view: &ClusterView<'_>, chosen: &[&Trip<'_>]) -> Vec<[NodeId; 2]> {
     let open = chosen.iter().filter(|trip| trip.end == TripEnd::Open);
     let mut links: Vec<[NodeId; 2]> = open.map(|trip| [trip.from, trip.to]).collect();
     if let Some(followed) = view.player.retimed() {
         let shown = followed.flights().into_iter();
+        // A pill that is lost stays at its cross for a while, which isn't the place of its trace.
+        let lingers = |shown: &ShownFlight<'_>| shown.flight.loss.is_some() && view.player.is_playing();
         let moving = shown
-            .filter(|shown| shown.phase == FlightPhase::Flying)
+            .filter(|shown| shown.phase == FlightPhase::Flying || lingers(shown))
             .map(|shown| shown.flight);
         let flights = moving.chain(followed.round().into_iter().flat_map(|round| &round.flights));
         links.extend(flights.map(|flight| [flight.from, flight.to]));
@@ -131,7 +157,10 @@ impl<'a> Selector<'a> {
             TripEnd::Lost(LossReason::Down) => !world.is_up(trip.to),
             TripEnd::Lost(_) => !self.has_arrived_anyway(trip),
         };
-        self.trips.iter().rev().filter(matters).collect()
+        // Of the messages that a request has lost on a link, the first says most about it.
+        let mut lost: Vec<&Trip<'a>> = self.trips.iter().filter(matters).collect();
+        lost.sort_by_cached_key(|trip| Reverse(self.request_of(trip).map(|(number, _)| *number)));
+        lost
     }
 
     /// Whether a copy of a lost message has arrived over the same link.
@@ -148,9 +177,11 @@ impl<'a> Selector<'a> {
             && earlier.any(|trip| is_same_request(trip) && trip.to != lost.to && trip.has_arrived())
     }
 
-    /// A chain keeps only its person's own messages if another request has taken one of its links. Half of it would
-    /// seem to be a part of that request.
-    fn add_chains<'b>(&'b self, chosen: &mut Vec<&'b Trip<'a>>) {
+    /// A chain keeps only its person's own messages if another request has taken one of its links, because half of it
+    /// would seem to be a part of that request. So it does if a newer chain leads from server to server.
+    fn add_chains<'b>(&'b self, chosen: &mut Vec<&'b Trip<'a>>, changes: &[&Trip<'a>]) {
+        // A story of transactions isn't about the replication below them.
+        let mut is_crowded = self.view.config.clients_run_transactions();
         for (number, operation) in &self.requests {
             if operation.is_answered_by(self.start) {
                 continue;
@@ -158,9 +189,12 @@ impl<'a> Selector<'a> {
             let is_foreign = |other: &&&Trip<'_>| self.request_of(other).is_none_or(|(own, _)| own != number);
             let is_taken = |trip: &&Trip<'a>| chosen.iter().filter(is_foreign).any(|other| other.has_way_of(trip));
             let mut chain = self.chain_of(operation);
-            if chain.iter().any(is_taken) {
+            // An answer such as "has no value" would contradict the card that has got one since.
+            chain.retain(|trip| !changes.iter().any(|change| change.follows_on_link(trip)));
+            if is_crowded || chain.iter().any(is_taken) {
                 chain.retain(|trip| trip.joins(operation.client()));
             }
+            is_crowded |= chain.iter().any(|trip| !trip.joins(operation.client()));
             chosen.extend(chain);
         }
     }

@@ -7,7 +7,7 @@ use kvs_process::model::RequestId;
 use kvs_process::process::NodeId;
 use kvs_process::store::invariant::{LossReason, Sequence};
 use kvs_process::time::Time;
-use kvs_sim::{TraceEntry, TraceEvent};
+use kvs_sim::{Operation, TraceEntry, TraceEvent};
 
 /// A message's trip through the network.
 pub(super) struct Trip<'a> {
@@ -15,6 +15,7 @@ pub(super) struct Trip<'a> {
     pub(super) from: NodeId,
     pub(super) to: NodeId,
     pub(super) message: &'a Message,
+    began: Time,
     /// The index of the trip to whose arrival this one is a reaction.
     pub(super) cause: Option<usize>,
     /// The request with which the chain of causes begins.
@@ -38,6 +39,11 @@ impl Trip<'_> {
         self.from == other.from && self.to == other.to
     }
 
+    /// Whether this trip began after another, and joins the same two nodes.
+    pub(super) fn follows_on_link(&self, other: &Self) -> bool {
+        self.began > other.began && self.joins(other.from) && self.joins(other.to)
+    }
+
     pub(super) fn joins(&self, node: NodeId) -> bool {
         self.from == node || self.to == node
     }
@@ -52,8 +58,22 @@ pub(super) fn read(entries: &[TraceEntry]) -> Vec<Trip<'_>> {
     log.trips
 }
 
+/// A client who runs her own transactions makes several requests for one operation. This counts them all as her
+/// latest `operation`, from its call on.
+pub(super) fn attribute_to(operation: &Operation, trips: &mut [Trip<'_>]) {
+    for trip in trips.iter_mut().filter(|trip| trip.began >= operation.called) {
+        if trip
+            .request
+            .is_some_and(|request| request.client.node == operation.client())
+        {
+            trip.request = Some(operation.id);
+        }
+    }
+}
+
 #[derive(Default)]
 struct TripLog<'a> {
+    now: Time,
     trips: Vec<Trip<'a>>,
     by_id: BTreeMap<Sequence, usize>,
     /// The trip whose arrival the current step handles.
@@ -64,6 +84,7 @@ struct TripLog<'a> {
 
 impl<'a> TripLog<'a> {
     fn add(&mut self, entry: &'a TraceEntry) {
+        self.now = entry.time;
         match &entry.event {
             TraceEvent::Sent {
                 id, from, to, message, ..
@@ -103,6 +124,7 @@ impl<'a> TripLog<'a> {
             from,
             to,
             message,
+            began: self.now,
             cause: self.cause,
             request: own.or(answered).or_else(|| self.trips[self.cause?].request),
             end,
