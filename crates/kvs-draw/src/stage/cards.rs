@@ -107,14 +107,17 @@ impl CardDrawing<'_> {
             .children(self.timer(card.area.into()))
     }
 
-    /// Draws a dot for each queued request on the card's bottom edge, as far as they fit there.
+    /// Draws a dot for each queued request on the card's edge, as far as they fit there.
     fn queue(&self, body: Area) -> Option<Element> {
         let queued = queue_length(self.frame.view.world, self.id);
         if queued < QUEUE_LENGTH_MIN {
             return None;
         }
         let seats = floor_to_usize(body.width() / QUEUE_SPACING).saturating_sub(1);
-        let dot = |seat: usize| path_dot(point(body.left + seat as f64 * QUEUE_SPACING, body.bottom));
+        // A note hangs over the bottom edge.
+        let has_note = self.frame.view.options.notes.iter().any(|(node, _)| *node == self.id);
+        let edge = if has_note { body.top } else { body.bottom };
+        let dot = |seat: usize| path_dot(point(body.left + seat as f64 * QUEUE_SPACING, edge));
         let dots: String = (1..=queued.min(seats)).map(dot).collect();
         Some(path(Class::Queued, &dots).hue(QUEUE_HUE))
     }

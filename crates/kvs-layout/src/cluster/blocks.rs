@@ -218,7 +218,9 @@ impl Builder<'_> {
         let width = wish.most.min(widest);
         let gap = street.with(count as f64 * (widest - width), count - 1);
 
-        let mut placed = self.people_in_rows();
+        let mut placed = self
+            .people_above_corners(blocks, width, gap)
+            .unwrap_or_else(|| self.people_in_rows());
         let gutter = self.between_cards(ROW_GUTTER).with(spare, blocks.ranks.len());
         for (index, rank) in blocks.ranks.iter().enumerate() {
             let is_end_of_ring = blocks.is_ring && blocks.ranks.len() > 2 && index % (blocks.ranks.len() - 1) == 0;
@@ -229,6 +231,22 @@ impl Builder<'_> {
             };
             placed.add_row(self.centered_row(rank, width, gap), gutter);
         }
+        Some(placed)
+    }
+
+    /// Places two people without buttons right above the first and the last server of a grid's first row, so that one
+    /// loop can enclose a person and her server. The cards there have this `width`, and this `gap` between them.
+    fn people_above_corners(&self, blocks: &Blocks, width: f64, gap: f64) -> Option<Placed> {
+        let people = self.cluster.people();
+        let columns = blocks.ranks.first()?.len();
+        let mut cards = people.iter().flat_map(|person| self.cluster.cards_of(*person));
+        let fits = cards.all(|card| card.buttons.is_empty()) && self.width_of(&people).least <= width;
+        if blocks.is_ring || people.len() != 2 || columns < 2 || !fits {
+            return None;
+        }
+        let between = (columns - 1) as f64 * (width + gap) - width;
+        let mut placed = Placed::default();
+        placed.add_row(self.centered_row(&people, width, between), 0.0);
         Some(placed)
     }
 

@@ -119,7 +119,7 @@ impl ClusterLayout {
     }
 
     /// Returns the area without the remarks.
-    pub(super) fn stage(&self) -> Rect {
+    pub fn stage(&self) -> Rect {
         Size::new(self.seating.width, self.stage_height).to_rect()
     }
 

@@ -6,6 +6,8 @@ use super::pieces::Typesetter;
 use super::typesetters::Typesetters;
 use crate::{Emphasis, longest, shortest};
 
+/// A person's card takes the width of the servers below it, if that is at least this share of its own.
+const SIMILAR_WIDTH_SHARE: f64 = 0.85;
 /// The least room between two cards.
 pub(super) const GAP: f64 = 12.0;
 /// A plan with messages beside its cards is only worth it if those are at least this wide.
@@ -390,14 +392,18 @@ impl<'a> Planner<'a> {
         };
 
         let is_one_above_each = top.len() == row.len() && top[0].width >= columns.width - 4.0;
-        let farthest = self.width - self.margin - inset - columns.width;
+        // A card that is only a little wider than the one below it would stand in the way of a wall.
+        let is_similar = (SIMILAR_WIDTH_SHARE * columns.width..columns.width).contains(&top[0].width);
+        let width = if is_similar { top[0].width } else { columns.width };
+        let farthest = self.width - self.margin - inset - width;
         let mut above = row.clone();
         for (index, seat) in above.iter_mut().enumerate() {
             if is_one_above_each {
                 seat.left = top[index].left;
                 seat.width = top[index].width;
             } else {
-                seat.left = (wanted(seat.node) - seat.width / 2.0).min(farthest).max(self.margin);
+                seat.width = width;
+                seat.left = (wanted(seat.node) - width / 2.0).min(farthest).max(self.margin);
             }
         }
         if above.windows(2).all(|pair| pair[1].left >= pair[0].right() + GAP) {

@@ -4,7 +4,7 @@
 //!
 //! 1. one that is on its way for a shown request,
 //! 2. one that such a request has lost to a fault that lasts,
-//! 3. one on the chain of causes from such a request to its reply,
+//! 3. one on the chain of causes from such a request to its reply, or one of the answers that were awaited on that way,
 //! 4. the one that has first brought a server a value that it still has, under the key of such a request.
 
 use std::cmp::Reverse;
@@ -153,6 +153,7 @@ impl<'a> Selector<'a> {
         let matters = |trip: &&Trip<'_>| match trip.end {
             TripEnd::Open | TripEnd::Arrived(_) => false,
             TripEnd::Lost(_) if self.request_of(trip).is_none() || self.is_needless_retry(trip) => false,
+            TripEnd::Lost(_) if self.view.servers.len() > WIRED_PEERS_MAX && self.is_made_up_for(trip) => false,
             TripEnd::Lost(LossReason::Cut) => world.is_cut(trip.from, trip.to),
             TripEnd::Lost(LossReason::Down) => !world.is_up(trip.to),
             TripEnd::Lost(_) => !self.has_arrived_anyway(trip),
@@ -167,6 +168,17 @@ impl<'a> Selector<'a> {
     fn has_arrived_anyway(&self, lost: &Trip<'a>) -> bool {
         let mut arrived = self.trips.iter().filter(|trip| trip.has_arrived());
         arrived.any(|trip| trip.has_way_of(lost) && trip.message == lost.message)
+    }
+
+    /// Whether the receiver of a lost write has got it from another server. Where links share lanes, a cross at its
+    /// door would seem to end that other way.
+    fn is_made_up_for(&self, lost: &Trip<'a>) -> bool {
+        let mut arrived = self
+            .trips
+            .iter()
+            .filter(|trip| trip.has_arrived() && trip.to == lost.to);
+        let write = self.carried_by(lost);
+        write.is_some() && arrived.any(|trip| trip.from != lost.from && self.carried_by(trip) == write)
     }
 
     /// Whether a lost message is a client's retry at another server, after an earlier attempt had arrived.
@@ -219,7 +231,27 @@ impl<'a> Selector<'a> {
             chain.extend(parts().rfind(|trip| trip.from == client));
         }
         chain.reverse();
-        chain
+        let others: Vec<&Trip<'a>> = chain.iter().flat_map(|answer| self.exchanges_beside(answer)).collect();
+        [chain, others].concat()
+    }
+
+    /// If an answer is to one copy of a broadcast, returns the other copies that were answered by then, each with its
+    /// answer. Without them, the last answer would seem to be the only one.
+    fn exchanges_beside(&self, answer: &Trip<'a>) -> Vec<&Trip<'a>> {
+        let question_of = |answer: &Trip<'_>| {
+            let question = self.trips.get(answer.cause?)?;
+            (question.from == answer.to).then_some(question)
+        };
+        let Some(question) = question_of(answer) else {
+            return Vec::new();
+        };
+        let mut exchanges = Vec::new();
+        for other in self.trips.iter().filter(|other| other.has_arrived_by(answer)) {
+            if let Some(copy) = question_of(other).filter(|copy| copy.is_copy_of(question)) {
+                exchanges.extend([copy, other]);
+            }
+        }
+        exchanges
     }
 
     fn changes(&self) -> Vec<&Trip<'a>> {

@@ -35,6 +35,16 @@ impl Trip<'_> {
         matches!(self.end, TripEnd::Arrived(_))
     }
 
+    /// Whether both have arrived, and this one not after the `other`.
+    pub(super) fn has_arrived_by(&self, other: &Self) -> bool {
+        matches!((self.end, other.end), (TripEnd::Arrived(own), TripEnd::Arrived(others)) if own <= others)
+    }
+
+    /// Whether both have left a node together, for the same request, and to different receivers.
+    pub(super) fn is_copy_of(&self, other: &Self) -> bool {
+        self.from == other.from && self.began == other.began && self.request == other.request && self.to != other.to
+    }
+
     pub(super) fn has_way_of(&self, other: &Self) -> bool {
         self.from == other.from && self.to == other.to
     }

@@ -351,7 +351,8 @@ fn one_loop(inside: &[Area], outside: &[Area], layout: &Layout) -> Option<Region
         for clearance in LOOP_CLEARANCES {
             let region = Region::around(areas, clearance);
             if !outside.iter().any(|card| region.touches(card.shrunk(-clearance))) {
-                return Some(region.squeezed_into(layout.whole().shrunk(EDGE_GAP)));
+                let above_remarks = Area::from(layout.places.stage());
+                return Some(region.squeezed_into(above_remarks.shrunk(EDGE_GAP)));
             }
         }
     }
