@@ -9,7 +9,7 @@ use std::rc::Rc;
 use kvs_draw::figure;
 use kvs_draw::markup::escape;
 use kvs_draw::stage::{Interaction, Places, Stage, StageOptions};
-use kvs_player::Player;
+use kvs_player::{Command, Player};
 use kvs_process::store::Figure;
 
 use super::html::{WIDE, WIDTHS, div, image, image_for_taps, responsive, text};
@@ -102,9 +102,11 @@ fn first_picture(scene: &Rc<Scene>) -> Picture {
         return picture;
     }
     // A scene that can't begin has no picture. The author's checks report why.
-    let Ok(reader) = SimulatedReader::new(scene.clone()) else {
+    let Ok(mut reader) = SimulatedReader::new(scene.clone()) else {
         return picture;
     };
+    // A message that stands still finds a place where it covers nothing.
+    let _changes = reader.player.apply(Command::Pause);
 
     let places = Places::default();
     let options = reader.playthrough().stage_options(&reader.player);

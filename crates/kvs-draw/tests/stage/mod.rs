@@ -10,6 +10,7 @@ mod quorums;
 mod rumors;
 mod servers;
 mod stories;
+mod traces;
 mod values;
 mod walls;
 
