@@ -39,7 +39,7 @@ fn front_page_leads_to_a_working_playground() {
     page.choose("[data-testid=speed]", "1×");
     page.wait_for_text("[data-testid=caption]", "cart is eggs and milk");
     page.click(BOB_GETS);
-    page.wait_for_text("[data-node=Bob]", "eggs, milk");
+    page.wait_for_text("[data-node=Bob]", "gets eggs and milk");
     assert_eq!(page.text("[data-testid=breaches]"), "Only its weaker guarantees hold.");
 
     // With the inspector open, a click selects a server and doesn't crash it.

@@ -12,7 +12,7 @@ pub(super) const WIRED_PEERS_MAX: usize = 3;
 pub(super) enum Detail {
     /// The servers have no cards.
     Dots,
-    /// Small names, and no state. Up to ten servers still show their data.
+    /// Small names, and no state. A few servers may still show their data.
     Name,
     /// The one row that matters most for the server's role, and its state.
     Essential,

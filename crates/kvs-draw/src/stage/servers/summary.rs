@@ -19,7 +19,7 @@ use crate::vocabulary::plain;
 
 /// The most moved keys that are named, if they can't have a line each.
 const NAMED_MOVES_MAX: usize = 6;
-/// This many servers show their data even on the smallest cards.
+/// With more servers than this, the smallest cards have only names.
 const SERVERS_WITH_DATA_MAX: usize = 10;
 
 /// The keys of a card, before they get their slots.
@@ -36,7 +36,7 @@ pub(in crate::stage) struct StoredKeys {
 pub(in crate::stage) fn summarize(view: &ClusterView<'_>, id: NodeId, detail: Detail) -> (Card, StoredKeys) {
     let contents = Contents::new(view, id);
     let (mut card, keys) = match detail {
-        Detail::Name if view.world.is_up(id) && view.servers.len() <= SERVERS_WITH_DATA_MAX => {
+        Detail::Name if view.world.is_up(id) && always_shows_data(view, id) => {
             Selector { view, id, detail }.stored_state(&contents)
         }
         Detail::Name | Detail::Dots => Default::default(),
@@ -62,6 +62,12 @@ pub(in crate::stage) fn summarize(view: &ClusterView<'_>, id: NodeId, detail: De
         card.title.extend(rumor::sign_of(view, id));
     }
     (card, keys)
+}
+
+/// Whether even the smallest card shows a server's data. Shards with a log are about their leaders, and have many keys.
+fn always_shows_data(view: &ClusterView<'_>, id: NodeId) -> bool {
+    let is_shard_with_log = view.config.sharding.is_some() && view.world.node(id).status().log.is_some();
+    view.servers.len() <= SERVERS_WITH_DATA_MAX && !is_shard_with_log
 }
 
 /// Returns the power button in a card's title. A small card has no room for it, and gets one on its corner.
