@@ -92,10 +92,16 @@ pub(super) fn select(view: &ClusterView<'_>) -> Vec<Trace> {
         chosen.retain(|trip| view.options.is_scene || !selector.precedes_fault(trip));
         chosen.retain(|trip| !busy.iter().any(|[one, other]| trip.joins(*one) && trip.joins(*other)));
     }
-    chosen
-        .into_iter()
-        .map(|trip| selector.trace_of(trip, &changes))
-        .collect()
+    let trace_of = |trip: &&Trip<'_>| {
+        let mut trace = selector.trace_of(trip, &changes);
+        // The parts of a request to several servers share a door. Her card says what she has asked for.
+        let is_part = !view.config.is_server(trip.from) && chosen.iter().any(|other| other.is_copy_of(trip));
+        if is_part && trip.has_arrived() {
+            trace.label.clear();
+        }
+        trace
+    };
+    chosen.iter().map(trace_of).collect()
 }
 
 /// Returns the latest entries of the trace. Traffic soon buries the `newest` request, so then they begin with its call.
