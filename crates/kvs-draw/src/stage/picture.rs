@@ -12,7 +12,7 @@ use super::cluster::Stage;
 use super::frame::Frame;
 use super::gestures::{Gestures, Preview};
 use super::labels::Labels;
-use super::messages::MessageLayers;
+use super::messages::{MessageLayers, Pills};
 use super::shapes::layer;
 use super::style::{Class, Styled};
 use super::walls::Walls;
@@ -40,10 +40,11 @@ pub struct Interaction {
     pub anomaly: Option<AnomalyHighlight>,
 }
 
-/// The things that messages pass, which the frames of an animation share. Each whole picture needs a new one.
+/// The walls and the pills, which the frames of an animation share. Each whole picture needs a new one.
 #[derive(Default)]
 pub struct Scenery {
     walls: OnceCell<Walls>,
+    pills: Pills,
 }
 
 impl Stage<'_> {
@@ -66,7 +67,11 @@ impl Stage<'_> {
     pub fn draw_messages(&self, interaction: &Interaction, scenery: &Scenery) -> [Element; 2] {
         let sketches = interaction.gestures.sketches();
         let walls = scenery.walls.get_or_init(|| Walls::new(self, sketches));
-        message_layers(messages::draw(&self.frame(interaction, walls, &[]), None))
+        message_layers(messages::draw(
+            &self.frame(interaction, walls, &[]),
+            &scenery.pills,
+            None,
+        ))
     }
 
     /// Returns the cards, the links, the straight walls and the traces as plain data, which can list its flaws.
@@ -172,7 +177,7 @@ fn draw_layers(frame: &Frame<'_>, sheet: Sheet, preview: &Preview) -> Element {
     } else if view.player.sim().is_by_hand() {
         messages::waiting::draw(frame, &mut labels)
     } else {
-        messages::draw(frame, (!view.player.is_playing()).then_some(&labels))
+        messages::draw(frame, &Pills::default(), (!view.player.is_playing()).then_some(&labels))
     });
     let legs = frame.anomaly.map(|anomaly| anomaly.draw(layout, walls, &mut labels));
     let legs = legs.unwrap_or_default();

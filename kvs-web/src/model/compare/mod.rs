@@ -66,6 +66,14 @@ pub enum ComparisonEvent {
     Close(Side),
 }
 
+/// How far a run has come. While this stays the same, only time passes.
+#[derive(Clone, Copy, Default, PartialEq, Eq)]
+pub struct Stride {
+    steps: u64,
+    /// The index of the round that is on the stage.
+    round: Option<usize>,
+}
+
 /// The run that a page shows, or the two runs that it compares.
 pub struct Runs {
     first: GuidedPlayer,
@@ -341,6 +349,18 @@ impl Runs {
             changes = changes.and(self.side_mut(side).finish_opening()?);
         }
         Ok(changes)
+    }
+
+    /// Returns how far each run has come.
+    pub fn strides(&self) -> [Stride; 2] {
+        Side::BOTH.map(|side| {
+            let player = &self.side(side).player;
+            let playing = player.followed().filter(|followed| followed.round().is_some());
+            Stride {
+                steps: player.progress(),
+                round: playing.map(|followed| followed.round_index),
+            }
+        })
     }
 
     /// Whether a run needs another frame.

@@ -15,7 +15,7 @@ impl App {
     pub(super) fn handle_frame(&mut self, ctx: &Context<Self>, now_ms: f64) -> bool {
         let renders_batch = self.player.read(|player| self.animation.is_batch_due(player, now_ms));
         if renders_batch {
-            self.panels.next_batch();
+            self.panels.next_batch(self.player.runs(Runs::strides));
         }
         let was_seeking = self.player.runs(Runs::is_seeking);
         let simulated = self
@@ -65,8 +65,7 @@ impl App {
             return false;
         }
         self.refresh_panels(now_ms);
-        // Without a figure, its batch has nothing to render.
-        has_paused || self.figure.canvas.node.get().is_some() || !self.panels.is_due(PanelGroup::Figure)
+        has_paused || self.panels.has_news(self.figure.canvas.node.get().is_some())
     }
 
     /// Marks the player as changed, so that the panels in this frame's batch render again.

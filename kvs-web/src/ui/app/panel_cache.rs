@@ -2,13 +2,14 @@
 //!
 //! Rendering all panels at once would make the animation stutter. So the [groups of panels](PanelGroup) are divided
 //! into [`BATCHES`] *batches*, which take turns while the run plays. A frame renders at most one batch, and the other
-//! groups reuse their cached HTML. After a user's action, all groups render.
+//! groups reuse their cached HTML. After a user's action, all groups render. While only time passes, most skip turns.
 
 use std::cell::{Cell, RefCell};
 
 use yew::Html;
 
 use super::Drawer;
+use crate::model::compare::Stride;
 
 /// Panels that render together.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -42,10 +43,16 @@ pub(super) const BATCHES: u32 = 4;
 /// compute, since they can encode a whole run.
 const BATCHES_PER_LINK_UPDATE: u32 = 8 * BATCHES;
 
+/// While only time passes, the words about a run hardly change. They then render once in this many turns.
+const QUIET_TURNS: u32 = 4;
+
 /// The HTML of each group as it was last rendered. It uses cells because Yew's `view` only gets `&self`.
 #[derive(Default)]
 pub(super) struct PanelCache {
     batches_started: u32,
+    /// How far the runs had come when the current batch started, and how many batches before it have seen the same.
+    strides: [Stride; 2],
+    quiet_batches: u32,
     /// Whether the cached HTML may be reused. If not, the next render updates all groups.
     is_valid: Cell<bool>,
     cached: RefCell<Vec<(PanelGroup, Html)>>,
@@ -88,8 +95,25 @@ impl PanelCache {
         self.batches_started % BATCHES == batch
     }
 
-    pub(super) fn next_batch(&mut self) {
+    pub(super) fn next_batch(&mut self, strides: [Stride; 2]) {
         self.batches_started = self.batches_started.wrapping_add(1);
+        self.quiet_batches = if strides == self.strides {
+            self.quiet_batches.saturating_add(1)
+        } else {
+            0
+        };
+        self.strides = strides;
+    }
+
+    /// Whether the current batch is worth a render.
+    pub(super) fn has_news(&self, has_figure: bool) -> bool {
+        if self.is_due(PanelGroup::Time) {
+            true
+        } else if self.is_due(PanelGroup::Figure) {
+            has_figure
+        } else {
+            self.quiet_batches < BATCHES || (self.batches_started / BATCHES).is_multiple_of(QUIET_TURNS)
+        }
     }
 
     /// Makes the next render update all groups.

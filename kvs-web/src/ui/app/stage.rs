@@ -27,7 +27,7 @@ use crate::ui::panels::popover::{Popover, PopoverAnchor};
 use crate::ui::pointer::position_in_picture;
 
 /// The length of a [`Period::Tick`].
-const TICK_MS: f64 = 100.0;
+const TICK_MS: f64 = 200.0;
 
 /// The stage of each side. Without a comparison, only the first is shown.
 #[derive(Default)]

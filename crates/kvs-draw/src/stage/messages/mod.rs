@@ -18,6 +18,7 @@ use kvs_player::{Followed, RoutedMessage};
 use kvs_sim::world::MessageStatus;
 
 use self::pill::PillShape;
+pub(super) use self::pill::Pills;
 use self::sprite::{CROSS_RADIUS, Look, Sprite, State};
 use self::traffic::DETAILED_MAX;
 use super::frame::Frame;
@@ -49,21 +50,21 @@ pub(super) struct MessageLayers {
 }
 
 /// Draws the messages. While the run stands still, their pills keep clear of the `obstacles`.
-pub(super) fn draw(frame: &Frame<'_>, obstacles: Option<&Labels<'_>>) -> MessageLayers {
+pub(super) fn draw(frame: &Frame<'_>, pills: &Pills, obstacles: Option<&Labels<'_>>) -> MessageLayers {
     // A message that the reader picks in a figure may have no place in the film. Then simulated time places them all.
     let shows_selection = |followed: &Followed<'_>| match frame.selection {
         Selection::Message(id) => followed.flights().iter().any(|shown| shown.flight.id == id),
         Selection::Nothing | Selection::Node(_) | Selection::Link(..) => true,
     };
     let followed = frame.view.player.retimed().filter(shows_selection);
-    let mut sprites = traffic::sprites(frame, followed);
+    let mut sprites = traffic::sprites(frame, followed, pills);
     let mut layers = MessageLayers::default();
     if sprites.len() > DETAILED_MAX {
         layers.below_cards = draw_specks(frame, &sprites);
         sprites.clear();
     }
     if let Some(followed) = followed {
-        sprites.extend(rounds::sprites(frame, followed));
+        sprites.extend(rounds::sprites(frame, followed, pills));
     }
 
     if frame.view.is_at_stop() {

@@ -1,10 +1,14 @@
 //! The label under which a message travels. Its words and its shape depend only on the message and the layout.
 
+use std::cell::RefCell;
+use std::collections::BTreeMap;
+
 use kvs_explain::rounds::pill_of;
 use kvs_layout::cluster::{Message, MessageState};
 use kvs_layout::{Block, PanelKind};
 use kvs_player::RoutedMessage;
 use kvs_process::message::Tone;
+use kvs_process::store::invariant::Sequence;
 
 use crate::colors::Hue;
 use crate::geometry::{Area, Point, Segment};
@@ -28,6 +32,18 @@ pub(super) struct PillShape {
     pub(super) hue: Hue,
     /// The place that the layout keeps for the message once it has arrived.
     pub(super) rest: Option<Point>,
+}
+
+/// The pills that have been set, by their messages. They stay valid until the next whole picture.
+#[derive(Default)]
+pub(in crate::stage) struct Pills(RefCell<BTreeMap<Sequence, PillShape>>);
+
+impl Pills {
+    pub(super) fn get(&self, frame: &Frame<'_>, routed: RoutedMessage<'_>) -> PillShape {
+        let mut pills = self.0.borrow_mut();
+        let pill = pills.entry(routed.id).or_insert_with(|| PillShape::new(frame, routed));
+        pill.clone()
+    }
 }
 
 impl PillShape {

@@ -3,7 +3,7 @@
 use kvs_explain::rounds::{FlightKind, pill_of};
 use kvs_player::{FlightPhase, Followed, RoutedMessage, ShownFlight, VANISHING_MS};
 
-use super::pill::PillShape;
+use super::pill::{PillShape, Pills};
 use super::sprite::{CROSS_RADIUS, Look, Sprite, State, is_hidden, place_of_loss};
 use crate::geometry::Area;
 use crate::stage::frame::Frame;
@@ -39,7 +39,7 @@ struct Traveler<'a> {
     loss: Option<f64>,
 }
 
-pub(super) fn sprites<'a>(frame: &Frame<'a>, followed: Followed<'a>) -> Vec<Sprite<'a>> {
+pub(super) fn sprites<'a>(frame: &Frame<'a>, followed: Followed<'a>, pills: &Pills) -> Vec<Sprite<'a>> {
     let mut flights = followed.flights();
     // Where pills meet, the later one stays. That should be the one that the caption is about, or a hop that goes on.
     flights.sort_by_cached_key(|ShownFlight { flight, round, .. }| {
@@ -48,7 +48,7 @@ pub(super) fn sprites<'a>(frame: &Frame<'a>, followed: Followed<'a>) -> Vec<Spri
     });
     let travelers: Vec<Traveler<'a>> = flights
         .into_iter()
-        .filter_map(|shown| Traveler::new(frame, followed, shown))
+        .filter_map(|shown| Traveler::new(frame, followed, shown, pills))
         .collect();
 
     let mut sprites = Vec::new();
@@ -70,7 +70,7 @@ pub(super) fn sprites<'a>(frame: &Frame<'a>, followed: Followed<'a>) -> Vec<Spri
 }
 
 impl<'a> Traveler<'a> {
-    fn new(frame: &Frame<'_>, followed: Followed<'_>, shown: ShownFlight<'a>) -> Option<Self> {
+    fn new(frame: &Frame<'_>, followed: Followed<'_>, shown: ShownFlight<'a>, pills: &Pills) -> Option<Self> {
         let flight = shown.flight;
         let routed = RoutedMessage {
             id: flight.id,
@@ -82,7 +82,7 @@ impl<'a> Traveler<'a> {
         if is_hidden(frame, routed) {
             return None;
         }
-        let pill = PillShape::new(frame, routed);
+        let pill = pills.get(frame, routed);
         let route = frame.layout.route(flight.from, flight.to)?;
 
         let length = route.length();

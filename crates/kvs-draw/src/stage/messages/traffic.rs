@@ -6,7 +6,7 @@ use kvs_process::time::Span;
 use kvs_sim::TraceEvent;
 use kvs_sim::world::MessageStatus;
 
-use super::pill::PillShape;
+use super::pill::Pills;
 use super::sprite::{Look, Sprite, State, is_hidden, place_of_loss};
 use crate::stage::frame::Frame;
 
@@ -37,7 +37,7 @@ struct Traveler<'a> {
 
 /// Returns the messages in flight, oldest first, and then those that have just been lost. Leaves out those of the
 /// `followed` rounds.
-pub(super) fn sprites<'a>(frame: &Frame<'a>, followed: Option<Followed<'a>>) -> Vec<Sprite<'a>> {
+pub(super) fn sprites<'a>(frame: &Frame<'a>, followed: Option<Followed<'a>>, pills: &Pills) -> Vec<Sprite<'a>> {
     let view = frame.view;
     let is_shown = |routed: RoutedMessage<'_>| {
         !is_hidden(frame, routed) && followed.is_none_or(|followed| followed.flight(routed.id).is_none())
@@ -69,7 +69,7 @@ pub(super) fn sprites<'a>(frame: &Frame<'a>, followed: Option<Followed<'a>>) -> 
         let look = if is_routine {
             Look::Routine
         } else if (has_room || traveler.is_held()) && traveler.status != Some(MessageStatus::Parked) {
-            Look::Pill(PillShape::new(frame, traveler.routed), 1.0)
+            Look::Pill(pills.get(frame, traveler.routed), 1.0)
         } else {
             Look::Dot
         };

@@ -4,6 +4,7 @@
 //! the layout's straight walls where there is room for them, and else a loop. A loop that only separates servers, and lets
 //! clients pass, is dotted.
 
+mod loops;
 mod region;
 mod stroke;
 
@@ -25,15 +26,9 @@ use super::shapes::{TabStop, button, path, polyline};
 use super::style::{Class, Styled};
 use super::view::ClusterView;
 use crate::colors::BAD_HUE;
-use crate::geometry::{Area, Point, Segment, point};
+use crate::geometry::{Area, Point, Segment};
 use crate::markup::{Element, element};
 
-/// The distances to try between a loop and the nodes on both of its sides.
-const LOOP_CLEARANCES: [f64; 2] = [7.0, 4.0];
-/// The least distance between a loop and the edge of the stage.
-const EDGE_GAP: f64 = 5.0;
-/// The distances to try by which one side of a loop moves outward.
-const RUN_UPS: [f64; 3] = [36.0, 22.0, 10.0];
 /// Where a cut is marked, as a fraction of the link's length. It is off center, because links often cross there.
 const CUT_POSITION: f64 = 0.41;
 /// The distance between the places on a wall at which its button is tried.
@@ -287,94 +282,7 @@ fn belongs_to(wall: &Line, cut: &Links, layout: &Layout) -> bool {
 
 /// Returns the regions that a wall for this cut encloses, or `None` if the cut isn't drawn as a wall.
 pub(super) fn regions_of_wall(stage: &Stage<'_>, cut: &Links) -> Option<Vec<Region>> {
-    is_wall(&stage.view, cut).then(|| regions_of(stage, sides_of(cut)))
-}
-
-/// Returns regions that enclose each side of a partition but the largest.
-fn regions_of(stage: &Stage<'_>, sides: &[Vec<NodeId>]) -> Vec<Region> {
-    let largest = sides.iter().rev().max_by_key(|side| side.len());
-    let mut regions = Vec::new();
-    for side in sides.iter().filter(|side| Some(*side) != largest) {
-        let mut others = stage.view.nodes();
-        others.retain(|node| !side.contains(node));
-        let outside = stage.layout.areas_of(&others);
-        let inside = stage.layout.areas_of(side);
-        if !inside.is_empty() && !outside.is_empty() {
-            regions.extend(loops_around(&inside, &outside, &stage.layout));
-        }
-    }
-    regions
-}
-
-/// Returns one loop around all cards `inside`, or else as few as it takes to leave out those `outside`.
-fn loops_around(inside: &[Area], outside: &[Area], layout: &Layout) -> Vec<Region> {
-    if let Some(region) = one_loop(inside, outside, layout) {
-        return vec![region];
-    }
-    let tightest = LOOP_CLEARANCES[LOOP_CLEARANCES.len() - 1];
-    if !layout.has_cards() {
-        return inside.chunks(1).map(|dot| Region::around(dot, tightest)).collect();
-    }
-
-    let mut islands: Vec<Vec<Area>> = Vec::new();
-    for &card in inside {
-        let can_join = |island: &&mut Vec<Area>| one_loop(&[&island[..], &[card]].concat(), outside, layout).is_some();
-        match islands.iter_mut().find(can_join) {
-            Some(island) => island.push(card),
-            None => islands.push(vec![card]),
-        }
-    }
-
-    // Loops that meet become one, or they would look like a wall within the side.
-    let mut loops: Vec<Region> = Vec::new();
-    for island in islands {
-        let mut region = one_loop(&island, outside, layout).unwrap_or_else(|| Region::around(&island, tightest));
-        for other in std::mem::take(&mut loops) {
-            match region.union(&other) {
-                Some(union) if !outside.iter().any(|card| union.contains(card.middle())) => region = union,
-                _ => loops.push(other),
-            }
-        }
-        loops.push(region);
-    }
-    loops
-}
-
-/// Returns a rounded rectangle around some cards, or else their convex hull, unless it would touch one `outside`.
-fn one_loop(inside: &[Area], outside: &[Area], layout: &Layout) -> Option<Region> {
-    let mut rectangle = Area::enclosing(&Area::corners_of(inside));
-    // The lanes of a grid must stay outside, because other sites use them.
-    if !layout.places.shares_lanes() {
-        rectangle = with_run_up(rectangle, outside);
-    }
-    for areas in [&[rectangle], inside] {
-        for clearance in LOOP_CLEARANCES {
-            let region = Region::around(areas, clearance);
-            if !outside.iter().any(|card| region.touches(card.shrunk(-clearance))) {
-                let above_remarks = Area::from(layout.places.stage());
-                return Some(region.squeezed_into(above_remarks.shrunk(EDGE_GAP)));
-            }
-        }
-    }
-    None
-}
-
-/// Moves each side of a rectangle toward the cards `outside`, but less than halfway, so that a message is seen flying
-/// before it dies.
-fn with_run_up(mut rectangle: Area, outside: &[Area]) -> Area {
-    for side in [point(0.0, -1.0), point(0.0, 1.0), point(-1.0, 0.0), point(1.0, 0.0)] {
-        let moved = |distance: f64| {
-            let corners = Area::corners_of(&[rectangle]);
-            let shifted = corners.iter().map(|corner| *corner + side * distance);
-            Area::enclosing(&shifted.chain(corners.iter().copied()).collect::<Vec<_>>())
-        };
-        let has_room = |distance: &f64| {
-            let way_to_cards = moved(2.0 * distance).shrunk(-LOOP_CLEARANCES[1]);
-            !outside.iter().any(|card| card.overlaps(way_to_cards))
-        };
-        rectangle = RUN_UPS.into_iter().find(has_room).map_or(rectangle, moved);
-    }
-    rectangle
+    is_wall(&stage.view, cut).then(|| loops::around_sides(stage, sides_of(cut)))
 }
 
 /// Returns a route to each loop from the first one of its side, to show that messages get through between them.
