@@ -133,6 +133,16 @@ fn a_click_on_a_server_opens_its_menu() {
 }
 
 #[test]
+fn a_wall_that_the_reader_has_announced_may_begin_on_a_person() {
+    let mut screen = Screen::new("replicated", LAPTOP);
+    screen.interaction.gestures.start_picking();
+
+    screen.drag(StagePart::Node(screen.id("C1")), &screen.outline("C1"));
+
+    assert_eq!(screen.reaches("C1"), "");
+}
+
+#[test]
 fn picked_servers_are_cut_off_unless_they_are_clicked_again() {
     let mut screen = Screen::new("replicated replicas=4", LAPTOP);
     let clicks = ["R1", "R2", "R3", "R2"].map(|name| screen.id(name));

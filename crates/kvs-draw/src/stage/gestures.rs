@@ -68,6 +68,10 @@ impl Gestures {
         let at = at * stage.layout.zoom.recip();
         let drag = self.drag.as_mut()?;
         drag.stroke.extend_to(at);
+        // A reader who has asked to draw a wall doesn't mean to move the person on whom she begins.
+        if self.picked.is_some() && drag.has_moved() {
+            drag.part = StagePart::Ground;
+        }
 
         let StagePart::Clock(node) = drag.part else { return None };
         let offset_us = Clock::on(stage, node)?.offset_us_toward(at);

@@ -36,10 +36,8 @@ pub(in crate::stage) struct StoredKeys {
 pub(in crate::stage) fn summarize(view: &ClusterView<'_>, id: NodeId, detail: Detail) -> (Card, StoredKeys) {
     let contents = Contents::new(view, id);
     let (mut card, keys) = match detail {
-        Detail::Name if view.world.is_up(id) && always_shows_data(view, id) => {
-            Selector { view, id, detail }.stored_state(&contents)
-        }
-        Detail::Name | Detail::Dots => Default::default(),
+        Detail::Dots => Default::default(),
+        Detail::Name => smallest(view, id, &contents),
         _ if view.world.is_up(id) => {
             let (card, keys) = Selector { view, id, detail }.stored_state(&contents);
             let status = status::of_running(view, id, &contents, detail);
@@ -64,10 +62,22 @@ pub(in crate::stage) fn summarize(view: &ClusterView<'_>, id: NodeId, detail: De
     (card, keys)
 }
 
-/// Whether even the smallest card shows a server's data. Shards with a log are about their leaders, and have many keys.
-fn always_shows_data(view: &ClusterView<'_>, id: NodeId) -> bool {
+/// Among a few servers, even the smallest card has a row for data. Shards with a log are about their leaders instead.
+fn smallest(view: &ClusterView<'_>, id: NodeId, contents: &Contents<'_>) -> (Card, StoredKeys) {
+    let has_data = matches!(view.config.role(id), Role::Server | Role::Replica | Role::Acceptor);
     let is_shard_with_log = view.config.sharding.is_some() && view.world.node(id).status().log.is_some();
-    view.servers.len() <= SERVERS_WITH_DATA_MAX && !is_shard_with_log
+    if !has_data || is_shard_with_log || view.servers.len() > SERVERS_WITH_DATA_MAX {
+        return Default::default();
+    }
+    let detail = Detail::Name;
+    if view.world.is_up(id) {
+        return Selector { view, id, detail }.stored_state(contents);
+    }
+    let card = Card {
+        status: status::of_crashed(view, id, contents, false, Detail::Essential),
+        ..Card::default()
+    };
+    (card, StoredKeys::default())
 }
 
 /// Returns the power button in a card's title. A small card has no room for it, and gets one on its corner.

@@ -212,7 +212,9 @@ impl<'a> Selector<'a> {
             if is_crowded || chain.iter().any(is_taken) {
                 chain.retain(|trip| trip.joins(operation.client()));
             }
-            is_crowded |= chain.iter().any(|trip| !trip.joins(operation.client()));
+            // In free play, an older chain would seem to be that of the request which is still on its way.
+            let is_open = operation.ended.is_none() && !self.view.options.is_scene;
+            is_crowded |= is_open || chain.iter().any(|trip| !trip.joins(operation.client()));
             chosen.extend(chain);
         }
     }
