@@ -65,7 +65,7 @@ pub(in crate::stage) fn summarize(view: &ClusterView<'_>, id: NodeId, detail: De
 /// Among a few servers, even the smallest card has a row for data. Shards with a log are about their leaders instead.
 fn smallest(view: &ClusterView<'_>, id: NodeId, contents: &Contents<'_>) -> (Card, StoredKeys) {
     let has_data = matches!(view.config.role(id), Role::Server | Role::Replica | Role::Acceptor);
-    let is_shard_with_log = view.config.sharding.is_some() && view.world.node(id).status().log.is_some();
+    let is_shard_with_log = view.config.sharding.is_some() && view.config.is_ordered();
     if !has_data || is_shard_with_log || view.servers.len() > SERVERS_WITH_DATA_MAX {
         return Default::default();
     }
