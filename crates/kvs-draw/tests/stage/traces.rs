@@ -52,3 +52,16 @@ fn a_client_who_runs_her_own_transaction_shows_her_last_exchange() {
 
     assert_eq!(arrows, ["C1 → S1", "S1 → C1"]);
 }
+
+#[test]
+fn a_request_that_is_lost_at_a_crashed_leader_shows_its_way_to_the_next() {
+    let arrows = arrows_after(
+        "zoo linearizable clients=1
+        run 1s
+        C1: put x=1 expect ok
+        crash L1
+        C1: put x=2 expect ok",
+    );
+
+    assert!(arrows.iter().any(|arrow| arrow.starts_with("P1 → L")), "{arrows:?}");
+}

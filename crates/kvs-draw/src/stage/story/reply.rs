@@ -26,15 +26,17 @@ pub(super) struct Reply {
     hue: Hue,
     has_check: bool,
     remark: Option<(String, Hue)>,
+    /// How many of her later requests wait for this one.
+    queued: usize,
 }
 
 impl Reply {
     /// `number` is that of the operation in the history.
     pub(super) fn to(view: &ClusterView<'_>, number: usize, operation: &Operation) -> Self {
         let Some(ended) = &operation.ended else {
-            return match view.player.waiting_calls(operation.client()) {
-                0 => Self::new("waits…", MUTED_HUE),
-                queued => Self::new("waits…", MUTED_HUE).with_remark(&format!("+{queued} queued"), MUTED_HUE),
+            return Self {
+                queued: view.player.waiting_calls(operation.client()),
+                ..Self::new("waits…", MUTED_HUE)
             };
         };
         let response = match &ended.outcome {
@@ -83,6 +85,7 @@ impl Reply {
         } else {
             Style::VALUE
         };
+        let queue = self.queue();
         let mut row = Row::from_iter(self.verb.map(|verb| Piece::Words(verb.into(), Style::BODY)));
         row.push(Piece::Words(self.words, style.in_hue(self.hue)));
         row.extend(self.has_check.then_some(Piece::Icon(Icon::Check, self.hue)));
@@ -91,7 +94,12 @@ impl Reply {
         {
             row.push(Piece::Words(remark, Style::LABEL.in_hue(hue)));
         }
+        row.extend(queue.map(|words| Piece::Words(words, Style::LABEL.in_hue(MUTED_HUE))));
         row
+    }
+
+    fn queue(&self) -> Option<String> {
+        (self.queued > 0).then(|| format!("+{} queued", self.queued))
     }
 
     fn new(words: &str, hue: Hue) -> Self {
@@ -154,6 +162,7 @@ impl fmt::Display for Reply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.verb.iter().try_for_each(|verb| write!(f, "{verb} "))?;
         f.write_str(&self.words)?;
+        self.queue().iter().try_for_each(|queue| write!(f, ", {queue}"))?;
         self.remark.iter().try_for_each(|(remark, _)| write!(f, ", {remark}"))
     }
 }

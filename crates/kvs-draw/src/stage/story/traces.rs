@@ -5,7 +5,8 @@
 //! 1. one that is on its way for a shown request,
 //! 2. one that such a request has lost to a fault that lasts,
 //! 3. one on the chain of causes from such a request to its reply, or one of the answers that were awaited on that way,
-//! 4. the one that has first brought a server a value that it still has, under the key of such a request.
+//! 4. the retry with which the sender of a lost one has reached another server,
+//! 5. the one that has first brought a server a value that it still has, under the key of such a request.
 
 use std::cmp::Reverse;
 use std::iter::successors;
@@ -77,8 +78,10 @@ pub(super) fn select(view: &ClusterView<'_>) -> Vec<Trace> {
 
     let changes = selector.changes();
     let mut candidates = selector.on_their_way();
-    candidates.extend(selector.lost());
+    let lost = selector.lost();
+    candidates.extend(&lost);
     selector.add_chains(&mut candidates, &changes);
+    candidates.extend(lost.iter().filter_map(|trip| selector.detour_of(trip)));
     candidates.extend(&changes);
     let mut chosen: Vec<&Trip<'_>> = Vec::new();
     for trip in candidates {
@@ -168,6 +171,12 @@ impl<'a> Selector<'a> {
         let mut lost: Vec<&Trip<'a>> = self.trips.iter().filter(matters).collect();
         lost.sort_by_cached_key(|trip| Reverse(self.request_of(trip).map(|(number, _)| *number)));
         lost
+    }
+
+    /// Returns the retry with which the sender of a lost message has reached another server instead.
+    fn detour_of(&self, lost: &Trip<'a>) -> Option<&Trip<'a>> {
+        let mut arrived = self.trips.iter().filter(|trip| trip.has_arrived());
+        arrived.find(|trip| trip.is_retry_of(lost) && !trip.message.is_periodic())
     }
 
     /// Whether a copy of a lost message has arrived over the same link.

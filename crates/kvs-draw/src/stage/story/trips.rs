@@ -45,6 +45,14 @@ impl Trip<'_> {
         self.from == other.from && self.began == other.began && self.request == other.request && self.to != other.to
     }
 
+    /// Whether this trip carries the message of an `earlier` one from the same sender to another receiver.
+    pub(super) fn is_retry_of(&self, earlier: &Self) -> bool {
+        self.from == earlier.from
+            && self.to != earlier.to
+            && self.began > earlier.began
+            && self.message == earlier.message
+    }
+
     pub(super) fn has_way_of(&self, other: &Self) -> bool {
         self.from == other.from && self.to == other.to
     }
