@@ -330,6 +330,8 @@ impl Selector<'_> {
             }
             Piece::Chip(chip)
         };
+        // A card with room for one entry shows the empty place of the next, and not nothing.
+        let last = last.max(*indices.start());
         vec![indices.take_while(|index| *index <= last).map(chip_at).collect()]
     }
 }
