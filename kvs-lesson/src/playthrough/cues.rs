@@ -25,7 +25,7 @@ impl Playthrough {
         StageOptions {
             is_locked: self.is_locked(),
             run: self.part,
-            height_max: self.scene.stage_height_max(),
+            height_max: Some(self.scene.stage_height_max()),
             has_fixed_room: self.scene.header.has_workbench(),
             ..self.with_guidance(options, player)
         }

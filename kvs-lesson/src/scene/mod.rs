@@ -139,15 +139,14 @@ impl Scene {
     }
 
     /// Returns the height in pixels beyond which the live stage leaves out detail, so that its frame fits a phone.
-    /// A workbench needs no such limit, because its frame doesn't grow.
-    pub(crate) fn stage_height_max(&self) -> Option<u16> {
+    pub(crate) fn stage_height_max(&self) -> u16 {
         /// The room on a phone, and the height of a row of controls there.
         const ROOM: u16 = 480;
         const ROW: u16 = 46;
         let header = &self.header;
         let has_tabs = header.figure.is_some() || header.code.is_some() || header.listing.is_some();
         let rows = u16::from(has_tabs) + u16::from(self.has_controls());
-        (!header.has_workbench()).then_some(ROOM - ROW * rows)
+        ROOM - ROW * rows
     }
 
     /// Whether the frame has a row of settings or buttons below its picture.

@@ -45,7 +45,10 @@ impl StageRoom {
         Self {
             width,
             height,
-            height_max: options.height_max.map_or(own, f64::from),
+            height_max: match options.height_max {
+                Some(most) if !options.has_fixed_room => most.into(),
+                _ => own,
+            },
         }
     }
 }

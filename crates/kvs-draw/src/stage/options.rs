@@ -49,7 +49,7 @@ pub struct StageOptions {
     pub run: usize,
     /// The height in pixels beyond which the stage leaves out detail, if that isn't the height of its room.
     pub height_max: Option<u16>,
-    /// Whether the frame around a scene's stage can't grow with it.
+    /// Whether the frame around a scene's stage can't grow with it, so that its room is the limit.
     pub has_fixed_room: bool,
     /// Whether the picture is for paper. Its messages then rest in their places, and idle clients are left out.
     pub is_still: bool,

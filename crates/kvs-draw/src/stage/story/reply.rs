@@ -215,5 +215,6 @@ fn is_out_of_date(view: &ClusterView<'_>, read: &Operation, found: &[Value]) -> 
         return false;
     };
     earlier()
+        .take_while(|later| later.id != write.id)
         .any(|later| later.op().writes(key) && later.is_answered_by(read.called) && write.is_answered_by(later.called))
 }
